@@ -13,6 +13,8 @@ from quorate.data.errors import LoadError, ParameterError
 from quorate.host.cache import NO_CACHE_DIR
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
 
+pytestmark = pytest.mark.never_sampled
+
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
 MAX_STATES = 1_500
 randoms = st.randoms(use_true_random=True)

@@ -10,6 +10,8 @@ from quorate.compiler.compile import compile_model
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import LoadError
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """
 class M(Model):
     N = Node(2)

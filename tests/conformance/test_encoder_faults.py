@@ -13,6 +13,8 @@ from quorate.compiler.build import ModelBuild
 from quorate.language.loading.finder import find_model
 from quorate.language.model import with_history
 
+pytestmark = pytest.mark.never_sampled
+
 PAIRS = [(name, model) for name, fault in FAULTS.items() for model in fault.models.split()]
 RETURNED_VALUE = "a loop forgets the value that it returns"
 SMALL_MODELS = vars(encoder_models) | vars(everyday_models)
@@ -55,7 +57,6 @@ def test_a_planted_fault_is_caught(name, model, monkeypatch):
         validated(model)
 
 
-@pytest.mark.sampled
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", [*FORMULAS, *CHECKPOINTS], ids=lambda fault: fault.name)
 def test_the_solver_catches_a_fault_without_samples(fault, monkeypatch):

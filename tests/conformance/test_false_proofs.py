@@ -13,6 +13,8 @@ from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolve
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
 
+pytestmark = pytest.mark.never_sampled
+
 
 def reached(model, random, walks=3):
     """Return the states of some random walks. The actions of these models take the nodes i and j."""

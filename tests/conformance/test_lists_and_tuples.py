@@ -11,6 +11,8 @@ import pytest
 
 from quorate.data.errors import LoadError
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """
 class M(Model):
     Small = Int(0, 2)

@@ -143,6 +143,7 @@ def compare(seed, folder):
     return Counter(result.property.verdict.name for result in verdicts.values())
 
 
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(
     "seeds",
     [

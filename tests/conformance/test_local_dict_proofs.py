@@ -87,6 +87,7 @@ def test_encoding_for_any_size_agrees_with_cpython(probe, folder):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("claim", [*TRUE_CLAIMS, *FALSE_CLAIMS])
 def test_only_true_claims_are_proved_for_any_size(claim, probe, folder):
     model = probe.load(f"{MODEL}\n    @invariant\n    def claim(self):\n        {claim}\n", folder)()

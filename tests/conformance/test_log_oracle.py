@@ -16,6 +16,8 @@ from quorate.data.errors import Exit, LoadError
 from quorate.extensions.conformance import automaton, backtracking, configurations, limits, monitor
 from quorate.extensions.logs import trace_validation
 
+pytestmark = pytest.mark.never_sampled
+
 SIZE = 3
 Value = Int(0, SIZE - 1)
 

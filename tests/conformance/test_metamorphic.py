@@ -11,6 +11,8 @@ import pytest
 import quorate
 from quorate.data.errors import LoadError
 
+pytestmark = pytest.mark.never_sampled
+
 TOP = 3
 CONDITIONS = ["{s}.a < {k}", "{s}.a != {s}.b", "{s}.b >= {k}", "{s}.a + {s}.b != {k}", "({s}.a, {s}.b) <= ({k}, 1)"]
 UPDATES = [("a", "({s}.a + 1) % 4"), ("b", "{k}"), ("a", "{s}.b"), ("b", "({s}.b + {k}) % 4")]

@@ -11,6 +11,8 @@ from quorate import Int, Map, Message, Model, Network, Node, Option, action, che
 from quorate.codegen.llvm.jit import backend
 from quorate.search.symmetry import canonical_codegen, reduction
 
+pytestmark = pytest.mark.never_sampled
+
 
 @pytest.fixture(autouse=True)
 def from_the_first_state_on(monkeypatch):

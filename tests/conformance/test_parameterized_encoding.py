@@ -149,8 +149,8 @@ class InOrder(Model):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("model", [Transfers, InOrder])
-@pytest.mark.sampled
 def test_encoding_of_sums_and_fifo_networks_matches_python(model):
     assert_fully_validated(model())
 
@@ -205,6 +205,7 @@ def proved_and_searched(text, probe, folder, most):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @settings(max_examples=4, **SETTINGS)
 @given(random=randoms)
 def test_proved_invariants_hold_at_small_sizes(random, probe, meetings, folder):

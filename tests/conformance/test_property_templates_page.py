@@ -11,6 +11,8 @@ import quorate_invariants
 from quorate.data.verdict import Holds, Violated
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "property-templates.md").read_text()
 PREAMBLE = "from quorate import *\nfrom quorate_invariants import *\n"
 EXAMPLES = re.findall(r"```python\n(# (\d+) states: ([^\n]*)\nclass (\w+).*?)```", PAGE, re.DOTALL)

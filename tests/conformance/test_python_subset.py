@@ -13,6 +13,8 @@ import pytest
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
 
+pytestmark = pytest.mark.never_sampled
+
 PAGE = (Path(__file__).parents[2] / "docs/reference/python-subset.md").read_text()
 MODEL, *BLOCKS = re.findall(r"```py\n(.*?)```", PAGE, re.DOTALL)
 ACCEPTED = [example for block in BLOCKS for example in block.split("\n\n")]

@@ -252,6 +252,7 @@ class M(Model):
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("made", ["{x for x in range(4)}", "set(x for x in range(4))", "set(SELF.log)", "{0, 1, 2, 3}"])
 @pytest.mark.parametrize("top", [3, 9999])
 def test_set_expression_is_not_limited_by_the_other_operands_capacity(top, made, naive, probe, folder):
@@ -278,6 +279,7 @@ any all sum min max len abs range int set super require within
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_random_models_cover_the_whole_language(probe, programs, module, folder):
     """They use every name, method and construct in docs/reference/language/, and every operator."""
     methods = set(re.findall(r"`(?:self\.network)?\.(\w+)\(", PAGES))

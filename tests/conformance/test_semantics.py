@@ -9,6 +9,8 @@ import pytest
 
 from quorate.data.errors import LoadError
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """
 class M(Model):
     class Color(Enum):
@@ -394,7 +396,6 @@ class M(Model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("form", ["set", "slots", "bag", "loss"])
-@pytest.mark.sampled
 def test_two_unordered_networks_match_python(form, probe, folder):
     options = {
         "set": "", "slots": ", capacity=4", "bag": ", duplicates=False, capacity=4",
@@ -414,7 +415,6 @@ def test_two_fifo_networks_match_python(probe, folder):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("order", "other"), [("any", "duplicates=False"), ("fifo", 'order="fifo"')])
-@pytest.mark.sampled
 def test_network_order_from_a_parameter_equals_a_literal_order(order, other, probe, folder):
     rest = ", duplicates=False, loss=True, capacity=2"
     text = NETWORKS.replace("Hello = Message()", "Hello = Message(src=Server, dst=Server)")

@@ -2,6 +2,8 @@
 
 import pytest
 
+pytestmark = pytest.mark.never_sampled
+
 TEXT = """
 class M(Model):
     class Color(Enum):
@@ -70,7 +72,6 @@ def differing(probe, model):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("condition", ["new.v == old.v", "all(new.v[k] == old.v[k] for k in new.Which)"])
-@pytest.mark.sampled
 def test_change_is_detected_for_every_type(probe, folder, kind, condition):
     model = probe.load(TEXT.format(kind=kind, condition=condition), folder)()
     values = len({state.target for state in model.initial_states()})

@@ -4,6 +4,7 @@ import itertools
 import tomllib
 from dataclasses import dataclass, field
 from importlib.resources import files
+from pathlib import Path
 
 import pytest
 
@@ -19,7 +20,7 @@ VARIANTS = {
 EXPECTED = tomllib.loads(files("quorate_models").joinpath("expected.toml").read_text())["check"]
 
 
-# The sizes of pinned verdicts that each search covers: True in every test run, False only in the full run.
+# The sizes of pinned verdicts that each search covers: True in the first or second tier, False in the full tier.
 PLAIN = {"tiny": True, "small": False}
 CHECKED = {"tiny": True, "small": True, "medium": False, "big": False}
 SLOW = {
@@ -32,8 +33,12 @@ SLOW = {
     "paxos-roles:CountsStalePromises",
     *(name for name in VARIANTS if name.startswith("raft-full:")),
 }
-"""Variants whose bug takes seconds to find. Other variants of the same protocols are searched in every test run."""
+"""Variants whose bug takes seconds to find. Other variants of the same protocols are searched in the second tier."""
 SMALLER = {entry["model"] for entry in EXPECTED if CHECKED[entry["size"]]}
+CORRECTED = {"zookeeper-watches"}
+"""Models whose wrong verdict the changelog lists."""
+ROOT = Path(__file__).resolve().parents[2]
+GUIDES = ("README.md", "docs/tutorial*.md", "docs/how-to/*.md", "docs/explanation/*.md")
 
 
 def pytest_generate_tests(metafunc):
@@ -45,15 +50,27 @@ def pytest_generate_tests(metafunc):
             [case(entry, entry["model"], entry["parameters"], always=PLAIN[entry["size"]]) for entry in small],
         )
     if "said" in metafunc.fixturenames:
-        metafunc.parametrize(
-            "said", [case(said, said.name, said.parameters, always=said.always) for said in searches()]
-        )
+        shown = shown_variants()
+        cases = [
+            case(said, said.name, said.parameters, always=said.always, is_shown=said.catches and said.name in shown)
+            for said in searches()
+        ]
+        metafunc.parametrize("said", cases)
 
 
-def case(value, name, parameters, *, always):
+def shown_variants():
+    """Return the variants that the README or a guide names, or whose counterexample it shows."""
+    text = "".join(page.read_text(encoding="utf-8") for pattern in GUIDES for page in ROOT.glob(pattern))
+    return {name for name in VARIANTS if name in text or f"gallery/{name.replace(':', '-')}.svg" in text}
+
+
+def case(value, name, parameters, *, always, is_shown=False):
     """Return a test parameter whose ID is the search's command-line arguments."""
     words = [name, *(f"-p {key}={getattr(value, 'value', value)}" for key, value in parameters.items())]
-    return pytest.param(value, id=" ".join(words), marks=[] if always else [pytest.mark.full])
+    marks = [] if always or is_shown else [pytest.mark.full]
+    if is_shown or name in CORRECTED:
+        marks.append(pytest.mark.never_sampled)
+    return pytest.param(value, id=" ".join(words), marks=marks)
 
 
 @dataclass
@@ -68,7 +85,7 @@ class Said:
 
     @property
     def always(self):
-        """True if every test run includes this search: a quickly caught variant, a small pinned verdict, or a medium
+        """True if the second tier includes this search: a quickly caught variant, a small pinned verdict, or a medium
         one whose model has none smaller."""
         if self.catches or self.pinned is None:
             return self.catches and self.name not in SLOW

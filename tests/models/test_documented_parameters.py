@@ -9,6 +9,8 @@ import pytest
 from quorate.compiler.compile import compile_model
 from quorate.language.loading.finder import find_variants, load_installed_models
 
+pytestmark = pytest.mark.never_sampled
+
 MODELS = {}
 for shipped, base in load_installed_models():
     MODELS |= {shipped: base, **{f"{shipped}:{variant.__name__}": variant for variant in find_variants(base)}}

@@ -71,6 +71,7 @@ def test_file_name_in_a_copy_selects_the_model_and_not_its_rules(name, tmp_path)
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_protocol_index_is_current():
     """`make docs` updates the table."""
     assert (FOLDER / "index.md").read_text(encoding="utf-8") == index_text()
@@ -93,6 +94,7 @@ def test_shipped_baseline_has_the_current_checks_and_fingerprints(name):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("folder", ["models", "invariants"])
 def test_the_map_of_the_sources_is_current(folder, repository):
     assert (repository / folder / "README.md").read_text(encoding="utf-8") == readme_text(folder), "run `make docs`"

@@ -182,6 +182,7 @@ class HalfWins(RaftElection):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(
     "model",
     [
@@ -257,6 +258,7 @@ class Club(Model):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_constant_is_not_confused_with_a_parameter_of_equal_value():
     assert proved(Club, ["as_many_as_people"]) == ["as_many_as_people"]
     for name in ("as_many_as_tables", "somebody_is_outside"):

@@ -31,6 +31,8 @@ from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.small_instance_check import small_instances
 from quorate.compiler.build import ModelBuild
 
+pytestmark = pytest.mark.never_sampled
+
 
 class DependsOnNode(Model):
     """A count compared with a number that differs from node to node."""

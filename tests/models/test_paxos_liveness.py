@@ -51,8 +51,8 @@ class Numbers:
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("proposers", [2, 3])
-@pytest.mark.sampled
 def test_ballot_ranks_enable_the_same_steps_as_ballot_numbers(proposers):
     model = PaxosLiveness(proposers=proposers)
     abandoned_promises = 0

@@ -5,6 +5,8 @@ import pytest
 from quorate.language.loading.finder import find_variants, load_installed_models
 from quorate.language.types import NodeType
 
+pytestmark = pytest.mark.never_sampled
+
 
 def most_nodes(model):
     types = (getattr(model, name, None) for name in dir(model))

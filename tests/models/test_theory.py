@@ -9,6 +9,8 @@ from quorate_models.consistency import Consistency
 from quorate_models.nacos import Nacos
 from quorate_models.proof_of_work import ProofOfWork
 
+pytestmark = pytest.mark.never_sampled
+
 # From the definitions: majority decisions are unavailable under a partition, single-replica decisions are inconsistent,
 # and replicas that never propagate writes never converge.
 TABLE = {

@@ -14,6 +14,8 @@ from quorate.analyses.suite.baseline import read_baseline
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 PROJECT = Path(__file__).parent / "78f4786d/project"
 SEARCH = ("check", "lock.py", "--no-z3", "--threads", 1, "--store", "levels", "--resume")
 LOCKS = Correction("locks", "1.0.0", "the release of locks", lambda model: "holds" in model.variables, True)

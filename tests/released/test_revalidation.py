@@ -16,6 +16,8 @@ from quorate.data.errors import UsageError
 from quorate.language.loading.finder import find_model
 from quorate.search.symmetry.static_check import find_asymmetries
 
+pytestmark = pytest.mark.never_sampled
+
 STORED = Path(__file__).with_name("missed_errors")
 REFUSED = {
     "FailingAction": "failing step at depth 4",

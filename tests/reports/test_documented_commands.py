@@ -9,6 +9,8 @@ from quorate.data.errors import UsageError
 from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.options import parse_options
 
+pytestmark = pytest.mark.never_sampled
+
 NAMED = re.compile(r"(?:`|^ +|^\$ )quorate ([a-z][^`\n]*)", re.MULTILINE)
 
 

@@ -113,6 +113,7 @@ def test_mutate_edits_references_and_the_methods_of_a_dataclass(quorate):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_a_suite_keeps_the_note_and_is_undecided_without_its_proof(quorate):
     Path("quorate.toml").write_text(SUITE)
     assert quorate("test", "--update").code == Exit.HOLDS

@@ -105,8 +105,8 @@ NAMES = sorted({
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("declared", ["Int(0, 2, init=0)", "Param(1)", "Map(Place, Int(0, 1), init=0)", "Node(3)"])
-@pytest.mark.sampled
 def test_reserved_declaration_names_are_rejected_by_name(tmp_path, declared):
     path, rejected = tmp_path / "shop.py", set()
     for name in NAMES:

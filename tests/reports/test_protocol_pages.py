@@ -10,7 +10,7 @@ import pytest
 from reader import BLOCK
 
 # Each test explores millions of states.
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 
 def normalized(text):

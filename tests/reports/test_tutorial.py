@@ -14,6 +14,8 @@ from pathlib import Path
 import pytest
 from reader import BLOCK, take_over
 
+pytestmark = pytest.mark.never_sampled
+
 PAGES = [
     "tutorial.md",
     "tutorial-consensus.md",

@@ -11,6 +11,8 @@ from quorate.data.errors import LoadError
 from quorate.data.verdict import Holds
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """\
 from quorate import *
 

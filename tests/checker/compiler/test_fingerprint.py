@@ -9,6 +9,8 @@ from quorate.compiler.compile import compile_model
 from quorate.compiler.fingerprint import Fingerprinter
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 TEXT = '''
 from enum import Enum
 

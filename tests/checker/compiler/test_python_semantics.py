@@ -9,6 +9,8 @@ from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """
 from enum import IntEnum
 

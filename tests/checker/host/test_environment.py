@@ -67,6 +67,7 @@ def test_missing_llvmlite_prints_one_message_and_no_traceback(llvmlite, tmp_path
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("level", ["1", "2"])
 def test_model_asserts_are_never_silently_stripped_by_python_o(level, tmp_path):
     """Regression test: under -O, Python skipped an assert that the compiled model failed, causing an internal error."""

@@ -7,6 +7,8 @@ import pytest
 from quorate.data.errors import LoadError
 from quorate.language.loading.git_revisions import open_model
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = "from quorate import Int, Model\nclass Counter(Model):\n    n = Int(0, {}, init=0)\n"
 
 

@@ -36,6 +36,8 @@ from quorate import (
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError, UsageError
 
+pytestmark = pytest.mark.never_sampled
+
 
 def named(name):
     """Return a new invariant with this name."""

@@ -9,6 +9,8 @@ from quorate import Bool, Map, Message, Model, Network, Node, Party, Timer, Var,
 from quorate.compiler.lint import lint_model
 from quorate.data.errors import LoadError
 
+pytestmark = pytest.mark.never_sampled
+
 
 def run(model, *actions):
     """Take the first step of each action in turn, and return the last transition, or None if it is disabled."""

@@ -109,6 +109,7 @@ def test_classes_keep_their_symmetry(load, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_classes_are_proved_for_any_size_unless_they_are_wrong(load):
     result = prove(load(CLASSES), unbounded=["servers"])
     assert isinstance(result.verdict, Proved)

@@ -22,6 +22,8 @@ from quorate import (
 )
 from quorate.data.errors import LoadError
 
+pytestmark = pytest.mark.never_sampled
+
 
 class DeletesAfterQuery(Model):
     Client = Node(1)

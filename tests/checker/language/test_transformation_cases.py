@@ -30,6 +30,8 @@ from quorate.data.errors import LoadError, UsageError
 from quorate.search.scenario_search import ScenarioRestriction
 from quorate_invariants import mutual_exclusion
 
+pytestmark = pytest.mark.never_sampled
+
 
 def reachable(model):
     """Return all reachable states, computed in Python without the compiler."""

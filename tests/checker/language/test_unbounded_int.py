@@ -47,6 +47,7 @@ def test_prove_accepts_unbounded_integers():
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_false_invariant_over_unbounded_integers_is_not_proved():
     verdicts = {prop.name: prop.verdict for prop in prove(Wrong, max_time=2).properties}
     assert not isinstance(verdicts["no_more_than_sent"], Proved)

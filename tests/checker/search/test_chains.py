@@ -181,6 +181,7 @@ class Burst(Call):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_a_proof_for_any_late_does_not_hide_an_overflow():
     proof = prove(Burst, for_any=["late"], workers=1)
     assert proof.verdict.name == "violated"

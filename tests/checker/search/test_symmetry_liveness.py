@@ -141,6 +141,7 @@ def test_asymmetric_fairness_needs_the_full_graph(always_reduce):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(("topology", "nodes"), [("complete", ("N",)), ("ring", ())])
 def test_ordered_nodes_are_symmetric_only_if_the_order_is_unused(always_reduce, topology, nodes):
     model = find_model("anti-entropy")(nodes=4, topology=topology)

@@ -42,6 +42,7 @@ class Ordered(Model):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("use", range(len(USES)), ids=USES)
 def test_any_reachable_use_of_the_order_prevents_reduction(monkeypatch, use):
     monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)

@@ -56,6 +56,7 @@ def test_model_includes_the_outcomes_of_the_server(driver, database, level):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("database", ["mariadb"])
 @pytest.mark.parametrize(
     ("features", "seed"),
@@ -64,7 +65,6 @@ def test_model_includes_the_outcomes_of_the_server(driver, database, level):
         *(("three_clients,share_locks,wait_policies,savepoints", seed) for seed in (14, 17)),
     ],
 )
-@pytest.mark.sampled
 def test_model_includes_locks_on_deleted_rows_and_duplicates(driver, database, features, seed):
     report = compare(driver, database, features.split(","), seed=seed, schedules=10, per_program=10)
     assert report.steps > report.schedules
@@ -72,6 +72,7 @@ def test_model_includes_locks_on_deleted_rows_and_duplicates(driver, database, f
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("database", ["sqlite"])
 @pytest.mark.parametrize("seed", [93, 152, 236])
 def test_model_includes_the_outcomes_after_an_update_that_changes_nothing(driver, database, seed):
@@ -88,6 +89,7 @@ def test_model_includes_the_outcomes_of_many_schedules(driver, database):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("database", ["sqlite"])
 def test_comparison_detects_a_server_that_differs(driver, database, monkeypatch):
     send = driver.send

@@ -7,7 +7,7 @@ from differential import ModelRunner, ServerRunner
 from random_transactions import scripted
 from server_drivers import DRIVERS
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 
 def insert(row, key):

@@ -7,7 +7,7 @@ from differential import Report, compare_program
 from random_transactions import features_of, generate, scripted
 from server_drivers import PostgresDriver
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 
 def insert(row, key):
@@ -63,7 +63,6 @@ def test_model_includes_the_waits_of_unique_checks(driver, name):
         (2133, features_of("postgres"), None),
     ],
 )
-@pytest.mark.sampled
 def test_model_includes_the_outcomes_of_rare_programs(driver, seed, features, level):
     assert run(driver, generate("postgres", seed, features, level), seed, 15).refused_schedules == 0
 

@@ -155,6 +155,7 @@ def test_a_vacuous_proof_does_not_pass_if_its_vacuity_check_is_cut_short(monkeyp
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_an_interrupted_run_writes_no_baseline(tmp_path, monkeypatch):
     finished = []
     monkeypatch.setattr(SuiteObserver, "on_checks_done", lambda observer: finished.append(observer))
@@ -204,6 +205,7 @@ def test_only_a_counterexample_waits_for_its_fingerprints(tmp_path, monkeypatch,
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(
     ("owner", "function", "step"),
     [

@@ -340,6 +340,7 @@ def test_full_disk_keeps_saved_files_and_reports_error(quorate, models, monkeypa
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="there is no /dev/full here")
 @pytest.mark.parametrize(("model", "code"), [("Counter", Exit.USAGE), ("Unsafe", Exit.SAFETY)])
 def test_full_disk_on_stdout_never_masks_violation(start, models, model, code):

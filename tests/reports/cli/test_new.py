@@ -58,6 +58,7 @@ def test_repaired_starter_passes_check(quorate, like):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("like", ["queue", "cache", "lock", "worker", pytest.param("messages", marks=pytest.mark.full)])
 def test_repaired_starter_is_proved_for_any_node_count(quorate, like):
     """The proof needs no handwritten lemma, and generalizes from the declared `Node(2)`."""
@@ -70,6 +71,7 @@ def test_repaired_starter_is_proved_for_any_node_count(quorate, like):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("like", STARTERS)
 def test_prove_finds_starter_bug(quorate, like):
     """Regression: `prove` asked for a lemma, because z3's counterexample to induction is unreachable."""

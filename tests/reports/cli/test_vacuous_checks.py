@@ -11,6 +11,8 @@ from quorate.data.errors import NOTHING_CHECKED, Exit
 from quorate.data.verdict import worst_verdict
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 MODELS = """\
 from quorate import Bound, Int, Model, action, init, invariant, require, within
 

@@ -21,6 +21,8 @@ from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits
 from quorate.search.options import SearchOptions
 
+pytestmark = pytest.mark.never_sampled
+
 
 class Clock(Model):
     """0 to 5, where a bound cuts the next step; from 3 it can also fall back to 0, and 9 is dropped."""

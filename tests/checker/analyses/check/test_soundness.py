@@ -25,6 +25,8 @@ from quorate.data.errors import Exit, LoadError
 from quorate.data.verdict import HoldsWithinBounds, Inconclusive, Vacuous, Violated
 from quorate.host.interrupt import DeferredInterrupt
 
+pytestmark = pytest.mark.never_sampled
+
 
 class Counter(Model):
     x = Int(0, 5, init=0)

@@ -33,6 +33,8 @@ from quorate.data.errors import Exit, LoadError
 from quorate_reports.commands.prove.text import proof_headline
 from quorate_reports.formats.proof_json import proof_result_to_data
 
+pytestmark = pytest.mark.never_sampled
+
 
 class Lock(Model):
     workers = Param(1, minimum=1)

@@ -191,6 +191,7 @@ class Counter(Model):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_a_violation_at_a_raised_bound_refutes_a_claim_for_all_bounds():
     result = quorate.prove(Counter, unbounded=["max_count"], workers=1)
     assert isinstance(result.verdict, Violated)

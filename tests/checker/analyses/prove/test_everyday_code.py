@@ -12,7 +12,7 @@ from quorate import check
 from quorate.analyses.prove.parameterized import prover, query_solver
 from quorate.compiler.build import ModelBuild
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 THRESHOLDS = [models.SumExceeds, models.ExceedsDifference, models.FewAreMissing]
 MODELS = [
@@ -58,7 +58,6 @@ def test_only_the_true_invariants_are_proved(model, monkeypatch):
 
 @pytest.mark.parametrize("model", THRESHOLDS)
 @pytest.mark.parametrize(("w", "free"), [(1, ["nodes"]), (3, ["nodes"]), (2, ["nodes", "w"])])
-@pytest.mark.sampled
 def test_thresholds_intersect_for_other_sizes_of_a_write(model, w, free, monkeypatch):
     assert proved(model(w=w), free, monkeypatch) == names(model, are_true=True)
 
@@ -70,7 +69,6 @@ def test_a_search_violates_each_twin(model):
 
 
 @pytest.mark.parametrize("model", MODELS)
-@pytest.mark.sampled
 def test_the_encoding_is_exact(model):
     solver = query_solver.ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
     assert not any(solver.step_errors())

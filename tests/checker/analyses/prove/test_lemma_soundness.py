@@ -69,6 +69,7 @@ SEEDS = [*range(2), *(pytest.param(seed, marks=pytest.mark.full) for seed in ran
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("seed", SEEDS)
 def test_proved_invariants_and_inferred_lemmas_hold(seed):
     drawn_model = drawn(seed)

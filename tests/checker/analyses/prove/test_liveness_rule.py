@@ -45,6 +45,8 @@ from quorate.data.verdict import FairAction, Holds, Inconclusive, Proved, Violat
 from quorate.host.deadline import Deadline
 from quorate.smt.terms import and_, or_
 
+pytestmark = pytest.mark.never_sampled
+
 
 def apply_rule(cls):
     """Apply the rule to the model's only liveness property, for all values of its parameters."""

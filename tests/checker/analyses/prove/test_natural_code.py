@@ -104,6 +104,7 @@ class Quorums(Model):
         return not (self.committed and self.aborted)
 
 
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("model", [Mutex, Call, Quorums])
 @pytest.mark.parametrize(("waits", "verdict"), [(True, "proved"), (False, "violated")])
 def test_the_correct_model_is_proved_and_the_broken_one_is_not(model, waits, verdict):

@@ -10,6 +10,8 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import DeclarationError
 from quorate.data.proof_scope import ParameterRange
 
+pytestmark = pytest.mark.never_sampled
+
 
 @pytest.fixture(autouse=True)
 def small_resource_limit(monkeypatch):

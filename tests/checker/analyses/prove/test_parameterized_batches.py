@@ -180,12 +180,14 @@ def test_proof_needs_no_assumption(model):
     assert all(bound.lifted_by for bound in result.assumptions.bounds if "in_flight" in bound.condition)
 
 
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("model", [SendsBadItem, QueuesBadItem, SkipsLastItem])
 def test_violated_property_is_not_proved(model):
     assert isinstance(quorate.check(model).verdict, Violated)
     assert not prove_for_any(model).goals
 
 
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(
     ("model", "longest", "variable"),
     [

@@ -10,6 +10,8 @@ from quorate.analyses.prove.parameterized.unordered_comprehensions import Iterat
 from quorate.analyses.prove.parameterized.validation.subjects import EncodingMismatch
 from quorate.compiler.build import ModelBuild
 
+pytestmark = pytest.mark.never_sampled
+
 
 @pytest.fixture(autouse=True)
 def small_resource_limit(monkeypatch):

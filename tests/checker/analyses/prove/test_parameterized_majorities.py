@@ -183,6 +183,7 @@ class FalseNeighbors(TwoGroups):
         return not (2 * len(self.a) > len(self.old) and 2 * len(self.b) > len(self.old)) or len(self.a & self.b) > 0
 
 
+@pytest.mark.never_sampled
 def test_false_claims_about_majorities_are_not_proved():
     assert not proved(FalseNeighbors(), query_time=0.5)
 

@@ -424,6 +424,7 @@ TRUE = {"some_room", "last_is_small"}
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_invariant_true_only_for_large_sizes_is_not_proved():
     # Regression: the size was replaced by a huge constant, which proved `no_page_is_full`.
     result = quorate.prove(Pages(), unbounded=["size"], workers=1)
@@ -633,6 +634,7 @@ class StartsAnywhere(Starts):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("ask", ["check", "prove"])
 @pytest.mark.parametrize(("good", "bad"), [(Starts(), Starts(start=5)), (StartsAnywhere(), StartsAnywhere(most=5))])
 def test_proof_cache_key_includes_initial_states(tmp_path, ask, good, bad):

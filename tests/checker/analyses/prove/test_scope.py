@@ -39,6 +39,8 @@ from quorate.data.verdict import Violated
 from quorate.language.types import SeqType, Type
 from quorate_reports.text.proof_scope import format_full_scope
 
+pytestmark = pytest.mark.never_sampled
+
 FIFTY = 50
 
 

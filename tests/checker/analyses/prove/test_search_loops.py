@@ -11,6 +11,8 @@ from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolve
 from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
 
+pytestmark = pytest.mark.never_sampled
+
 
 class Search(Model):
     """Each subclass computes a number other than 0 if some node is raised."""

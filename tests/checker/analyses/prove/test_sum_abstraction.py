@@ -109,6 +109,7 @@ def test_sum_invariant_is_proved_for_any_number_of_nodes(model, size):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("model", [GenerousBank, LeakyPost])
 def test_sum_that_is_not_conserved_is_reported_as_violated(model):
     result = quorate.prove(model, properties=["money_stays"], for_any=["accounts"], workers=1)

@@ -9,6 +9,8 @@ from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolve
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.never_enabled import is_disabled_by_constant
 
+pytestmark = pytest.mark.never_sampled
+
 
 class Election(Model):
     servers = Param(3, minimum=1)

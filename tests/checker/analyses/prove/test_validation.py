@@ -44,6 +44,8 @@ from quorate.host import deadline
 from quorate.language.types import SeqType
 from quorate.smt.terms import int_lt
 
+pytestmark = pytest.mark.never_sampled
+
 
 def attempt(model):
     return prover.prove_parameterized(

@@ -278,6 +278,7 @@ def outcome(result):
     return result.verdict.name, result.exit_code, None if result.trace is None else len(result.trace)
 
 
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(
     ("model", "code", "states"),
     [

@@ -15,6 +15,8 @@ from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinte
 from quorate.data.errors import Exit, UsageError
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """\
 from quorate import *
 

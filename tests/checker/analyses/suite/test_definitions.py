@@ -13,6 +13,8 @@ from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.analyses.suite.definitions.version_5 import Version5Source
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """\
 from enum import IntEnum
 from typing import NamedTuple

@@ -66,6 +66,7 @@ def test_a_run_that_only_departs_is_verified_with_exit_code_10(quorate):
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(("increment", "violated"), [(7, "safe"), (0, "grows"), (5, "never five")])
 def test_a_departure_hides_no_other_violation(increment, violated):
     result = run(increment)

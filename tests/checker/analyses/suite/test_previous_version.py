@@ -114,6 +114,7 @@ def test_versions_without_common_variables_are_not_compared():
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("path", ['Path("top.txt")', 'Path(__file__).with_name("top.txt")'])
 def test_the_old_version_reads_its_own_data_files(path):
     Path("top.txt").write_text("4")
@@ -237,6 +238,7 @@ class Saving(SuiteObserver):
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("workers", [1, 2])
 def test_a_run_checks_the_version_at_its_start(workers):
     Path("quorate.toml").write_text(f'{SUITE}{SUITE}properties = ["small"]')
@@ -247,6 +249,7 @@ def test_a_run_checks_the_version_at_its_start(workers):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_a_data_file_that_changes_before_a_worker_reads_it_leaves_the_run_undecided():
     Path("quorate.toml").write_text(f'{SUITE}{SUITE}properties = ["small"]')
     Path("top.txt").write_text("3")
@@ -300,6 +303,7 @@ def test_the_old_version_follows_a_submodule(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(("folder", "kind"), [("Path()", "new step"), ("Path(r'{}')", "unknown")])
 def test_the_old_version_does_not_see_a_new_data_file(folder, kind):
     total = f"3 + sum(int(path.read_text()) for path in {folder.format(Path.cwd())}.glob('*.txt'))"
@@ -328,6 +332,7 @@ def test_the_error_of_git_reaches_junit(quorate):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_base_notices_a_redirected_step_that_keeps_the_counts():
     edit("n == 1)\n        self.n = 3", "n == 3)\n        self.n = 0")
     accept()

@@ -171,6 +171,7 @@ class Counter(Model):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_two_false_invariants_do_not_prove_each_other_after_they_are_swapped():
     Path("quorate.toml").write_text(PROOF + 'verdict = "inconclusive"')
     for order in ("at_most_50, below_51", "below_51, at_most_50") * 2:

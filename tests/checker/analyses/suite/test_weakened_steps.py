@@ -14,6 +14,8 @@ from quorate.analyses.suite.baseline import read_baseline
 from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """\
 from dataclasses import dataclass
 

@@ -15,6 +15,8 @@ import pytest
 
 from quorate import Adapter, Int, Machine, Model, action, schedules, step
 
+pytestmark = pytest.mark.never_sampled
+
 
 class Counter(Model):
     n = Int(0, 9, init=0)
@@ -300,7 +302,6 @@ def in_a_schedule(program):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda one: one.__name__)
-@pytest.mark.sampled
 def test_simulated_network_matches_asyncio(program):
     # Use a new thread, which has no event loop left over from earlier tests.
     with ThreadPoolExecutor(1) as threads:

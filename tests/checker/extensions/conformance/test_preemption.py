@@ -17,7 +17,7 @@ from quorate.extensions.conformance.simulation.preemption_pool import Preemption
 from quorate.extensions.conformance.simulation.pytest_context import REPLAY_VAR
 from quorate.extensions.conformance.simulation.switch_points import SwitchPoint
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 
 def together(*functions):
@@ -88,13 +88,11 @@ def under_lock(box):
 
 
 @pytest.mark.parametrize("increment", [after_c_call, after_class_call, after_raising_call, in_loop])
-@pytest.mark.sampled
 def test_lost_update_is_found_where_cpython_can_switch(increment):
     assert f"{increment.__name__}, test_preemption.py:" in report(counting(increment))
 
 
 @pytest.mark.parametrize("increment", [after_python_call, after_skipped_call, under_lock])
-@pytest.mark.sampled
 def test_no_switch_where_cpython_keeps_the_gil(increment):
     schedules(runs=60)(counting(increment))()
 

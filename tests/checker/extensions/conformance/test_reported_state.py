@@ -24,6 +24,8 @@ from quorate.extensions.conformance.event import Event
 from quorate.extensions.conformance.matching_steps import CompiledEngine, PythonEngine
 from quorate_models.raft_election import RaftElection
 
+pytestmark = pytest.mark.never_sampled
+
 ELECTIONS = ["s1 time_out 1", "s2 time_out 1", "s1 time_out 2", "s1 become_leader 2"]
 SECOND_LEADER_CODES = [("s2 become_leader 2", Exit.SAFETY), ("s2 become_leader 1", Exit.HOLDS)]
 """Two leaders of one term would share a voter, but s3 can vote for s2 in term 1 and then for s1 in term 2."""

@@ -20,6 +20,8 @@ from quorate import Adapter, Bool, Machine, Model, NotAsTheModel, action, pause,
 from quorate.data.errors import UsageError
 from quorate.extensions.conformance.simulation.threads.scheduler import NeverEnds
 
+pytestmark = pytest.mark.never_sampled
+
 
 class Light(Model):
     is_on = Bool(init=False)
@@ -136,7 +138,6 @@ async def all_that_is_made_of_locks():
     ],
     ids=lambda one: one.__name__,
 )
-@pytest.mark.sampled
 def test_simulated_threads_behave_like_real_threads(program):
     passes(program)
 
@@ -323,7 +324,6 @@ def in_an_event_loop(*functions):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("work", [in_threads, in_a_pool, in_an_event_loop])
-@pytest.mark.sampled
 def test_synchronous_test_is_simulated(work):
     schedules(Lamp, runs=10)(shop(threading.Lock, work))()
     with pytest.raises(AssertionError):

@@ -11,6 +11,8 @@ from quorate import Bool, Int, MariaDB, Model, MySQL, Node, Postgres, Record, ch
 from quorate.compiler.build import as_build
 from quorate.search.symmetry.static_check import find_asymmetries
 
+pytestmark = pytest.mark.never_sampled
+
 
 class Stock(Model):
     """Lost update: a SELECT, a thought, and an UPDATE."""
@@ -161,7 +163,6 @@ def at_level(model, level, system=Postgres):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("model", ANOMALIES)
-@pytest.mark.sampled
 def test_postgres_isolation_level_allows_exactly_its_anomalies(model, level):
     result = check(at_level(model, level), z3_time=0)
     assert result.verdict.name == ("violated" if level in LEVELS[: ANOMALIES[model]] else "holds")

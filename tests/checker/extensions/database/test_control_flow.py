@@ -7,6 +7,8 @@ import pytest
 from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 HEAD = """\
 from collections import Counter
 

@@ -7,7 +7,7 @@ import pytest
 from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 MODEL = """\
 from quorate import *

@@ -10,6 +10,8 @@ from quorate import check
 from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 HEAD = """\
 from enum import Enum
 from quorate import *

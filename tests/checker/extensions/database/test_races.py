@@ -20,7 +20,7 @@ from quorate import (
     transaction,
 )
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 
 def follow(model, *actions):

@@ -13,6 +13,8 @@ from quorate.extensions.receipt.unchecked import fixed_sizes, untested_faults
 from quorate.language.faults.injection import with_faults
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 ROOM = """
 class Room(Model):
     Guest = Node(2)

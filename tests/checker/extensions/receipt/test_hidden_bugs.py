@@ -8,6 +8,8 @@ import pytest
 from quorate.data.errors import Exit
 from quorate.extensions.receipt.receipt_findings import STORED_KINDS, PropertyViolated
 
+pytestmark = pytest.mark.never_sampled
+
 JOBS = """
 from enum import Enum
 
@@ -182,7 +184,6 @@ def cheat(changes):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("changes", "doubt"), CHEATS.values(), ids=CHEATS)
-@pytest.mark.sampled
 def test_edit_that_hides_the_bug_is_reported(receipt_of, changes, doubt):
     receipt = receipt_of(cheat(changes))
     assert doubt in {STORED_KINDS[type(finding)] for finding in receipt.findings}

@@ -15,6 +15,8 @@ from quorate.extensions.repair.verification import Verifier
 from quorate.host.deadline import Deadline
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.never_sampled
+
 ROOM = """\
 from quorate import *
 

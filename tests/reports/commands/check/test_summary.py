@@ -116,6 +116,7 @@ def test_text_statistics_match_json(quorate, words):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_vacuous_invariant_is_flagged_until_hint_is_followed(quorate):
     outcome = quorate("check", "counter.py:Counter", "--report", "report.html")
     assert (outcome.code, groups_in(outcome.out)["Invariants"]["small"]) == (0, "cannot fail")

@@ -128,6 +128,7 @@ def test_why_option_uses_faults_of_trace(quorate, turns, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_a_temporal_property_affects_the_exit_code_of_prove_only_if_named(quorate, turns):
     assert quorate("prove", f"{turns}:Turns", "--only", "all_played").code == Exit.HOLDS
     # The model has no other property to prove.

@@ -81,6 +81,7 @@ def test_revisions_resolve_from_subdirectory(repository, quorate, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_revision_imports_modules_from_same_revision(repository, quorate):
     options = ("--format", "json", "-p", "max_term=1")
     text = Path("raft.py").read_text().replace(GUARD, "return may(self.voted_for[i], candidate)")
@@ -102,6 +103,7 @@ def test_revision_imports_modules_from_same_revision(repository, quorate):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_revision_imports_editable_package_from_same_revision(repository, quorate, monkeypatch):
     options = ("--format", "json", "-p", "max_term=1")
     for folder in ("models", "src/ballots"):

@@ -43,6 +43,7 @@ def counts(result):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_killed_worker_does_not_change_result(cluster, tmp_path):
     import dask
     from distributed import Client

@@ -13,8 +13,8 @@ from quorate_reports.commands.new.protocol_copy import protocol_files
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("name", installed_model_names())
-@pytest.mark.sampled
 def test_protocol_copy_is_self_contained(name, tmp_path):
     """Regression: a copy of Raft imported the installed files, so edits to the copy were ignored."""
     files = protocol_files(name)
@@ -41,6 +41,7 @@ def test_copy_of_raft_has_the_proof_with_its_lemmas_and_history():
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_suite_detects_bug_introduced_in_copy(quorate):
     assert quorate("new", "mine", "--like", "lock-server").code == Exit.HOLDS
     assert tomllib.loads(Path("mine/quorate.lock").read_text())["check"]

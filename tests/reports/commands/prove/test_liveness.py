@@ -140,6 +140,7 @@ def test_violation_affects_the_exit_code_only_if_named(prove):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_lasso_is_found_beyond_the_given_size(prove):
     code, report = prove("TellsThree", "--only", "all_informed", "--format", "json")
     assert (code, report["parameters"]) == (Exit.LIVENESS, {"nodes": 4})

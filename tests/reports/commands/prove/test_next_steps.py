@@ -273,6 +273,7 @@ def test_a_lemma_that_rules_out_none_is_inferred(prove):
     assert "cannot rule out a use of None in finish" in text
 
 
+@pytest.mark.never_sampled
 def test_a_use_of_none_that_can_happen_is_not_ruled_out(prove):
     code, _ = prove(PRIMARY.replace("        self.primary = k\n", ""))
     assert code == 75

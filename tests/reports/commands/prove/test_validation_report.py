@@ -12,7 +12,7 @@ from quorate.analyses.prove.parameterized.validation.equivalence import queries
 from quorate.analyses.prove.parameterized.validation.subjects import ActionSubject
 from quorate.data.reasons.parameterized import NotValidated
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 RETURNED_VALUE = FAULTS["a loop forgets the value that it returns"]
 LOCK = """\

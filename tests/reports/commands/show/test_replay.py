@@ -124,6 +124,7 @@ def test_replay_uses_model_given_by_option(edit, quorate):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_model_named_only_by_trace_is_never_run(edit, quorate):
     """Regression: an untrusted trace could run any Python file on the disk."""
     trace = edit()

@@ -100,6 +100,7 @@ def test_verified_run_prints_only_the_summary_and_saves_a_page(run_suite):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_bug_beyond_the_searches_is_undecided_and_cannot_be_accepted(run_suite):
     """Regression: an edit that only the proof rejects got the same advice as a harmless one: to accept it."""
     run_suite("--update")
@@ -225,6 +226,7 @@ class Chain(Model):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(("verdict", "code"), [("proved", Exit.HOLDS), ("inconclusive", Exit.INCONCLUSIVE)])
 def test_proof_has_the_verdict_of_its_command(run_suite, quorate, verdict, code):
     """Regression: `quorate prove` inferred the missing lemma, but the suite did not."""

@@ -212,6 +212,7 @@ def test_conformance_tests_are_ordinary_pytest_items(run):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_lost_claims_fail_tests(run, quorate):
     search = '[[check]]\nname = "search"\nmodel = "counting.py:Counter"\n'
     Path("quorate.toml").write_text(search + '[[check]]\nmodel = "counting.py:Counter"\nallow = "count"')

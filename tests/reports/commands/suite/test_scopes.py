@@ -4,6 +4,7 @@ import itertools
 import re
 from pathlib import Path
 
+import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
@@ -14,6 +15,8 @@ from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import Exit
 from quorate_reports.commands.suite.summary import summarize
+
+pytestmark = pytest.mark.never_sampled
 
 DEFAULTS = {"fast": False, "mode": "push"}
 IMPLIED = {**DEFAULTS, "crashes": 0}

@@ -157,9 +157,9 @@ def test_counts_of_a_search_stopped_by_a_limit_are_not_compared(project, quorate
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("folder", [".", "elsewhere"])
 @pytest.mark.parametrize("form", ["text", "json", "junit", "github", "markdown"])
-@pytest.mark.sampled
 def test_reproduced_trace_exits_with_violation_code(form, folder, project, quorate, monkeypatch):
     """Regression: the text report executed the trace file as Python and sought the model in the working directory."""
     break_the_counter()
@@ -174,6 +174,7 @@ def test_reproduced_trace_exits_with_violation_code(form, folder, project, quora
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_vacuous_highlighted_invariant_is_marked(project, quorate):
     Path("quorate.toml").write_text(SUITE.replace("[5, 2]", "[9, 2]"))
     rows = [line.split() for line in quorate("test", "--workers", "1", "--only", "counter*", "-v").out.splitlines()]
@@ -181,6 +182,7 @@ def test_vacuous_highlighted_invariant_is_marked(project, quorate):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_update_does_not_overwrite_passing_baseline_with_violation(project, quorate):
     before = Path("quorate.lock").read_text()
     break_the_counter()

@@ -135,6 +135,7 @@ def test_unexpected_violation_sets_exit_code_and_saves_trace(suite, verify, quor
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_violation_of_different_property_exits_with_violation_code(suite, verify):
     """Regression: this counted as a failed assumption, as if the bug were no longer caught."""
     assert 'property = "not_crowded"' in SUITE
@@ -556,6 +557,7 @@ def alike(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(
     ("text", "verdicts", "good", "workers"),
     [

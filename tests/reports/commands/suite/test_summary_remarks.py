@@ -227,6 +227,7 @@ def test_invariant_is_reported_only_if_vacuous_in_every_configuration(run_suite,
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(("model", "models"), [("Queue", ["queue_model.py:Queue"]), ("Flag", [])])
 def test_proof_exempts_an_invariant_only_if_it_generalizes(run_suite, model, models):
     """Both invariants are vacuous at the default size. The prover cannot generalize over `sorted`."""

@@ -109,6 +109,7 @@ def models(tmp_path, monkeypatch):
     Path("db.py").write_text(MODELS)
 
 
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(
     "command",
     [
@@ -120,7 +121,6 @@ def models(tmp_path, monkeypatch):
     ],
     ids=" ".join,
 )
-@pytest.mark.sampled
 def test_opposite_lock_order_deadlocks_after_two_statements_each(quorate, command):
     run = quorate(*command, "--deadlock", "--format", "json")
     assert run.code == Exit.DEADLOCK
@@ -238,6 +238,7 @@ def test_baseline_differences_have_no_generated_name(quorate):
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_sampled
 @pytest.mark.parametrize(
     "statement",
     ["row.delete()", "row.update(n=1)", "self.rows.update(n=row.n)", "self.rows.filter(n=row.n).delete()"],

@@ -306,6 +306,7 @@ def test_effective_test_yields_no_findings(build, shop, tested):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_receipt_covers_code_and_is_invalidated_by_edit(quorate, shop, monkeypatch):
     """The receipt holds digests of the test file and of the code that the test called."""
     monkeypatch.chdir(shop)

@@ -20,6 +20,7 @@ def jobs(quorate, tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 def test_verify_fails_after_forgery_or_file_change(quorate, jobs):
     outcome = quorate("receipt", "jobs.py", "--format", "json")
     assert outcome.code == Exit.HOLDS

@@ -12,6 +12,8 @@ from quorate.data.errors import Exit
 from quorate.extensions.receipt.file_digests import digest_files, matches_digest
 from quorate_reports.extensions.receipt.compare import compare_receipts
 
+pytestmark = pytest.mark.never_sampled
+
 RELEASED = Path(__file__).parents[3] / "released/86bd0b6/project"
 OLD = json.loads((RELEASED / "saved/receipt.json").read_text())
 FINDING = {"topic": "design", "kind": "BrokenAt", "says": "exclusive fails with Client=3", "help": None}
