@@ -10,6 +10,7 @@ from collections import Counter
 import pytest
 from long_cases import RECORD, read_long_cases, write_long_cases
 from sample_offset import VARIABLE, choose_offset
+from tiers import SAMPLED_TESTS, read_sampled_tests
 
 EXAMPLES = """
 import pytest
@@ -85,7 +86,13 @@ def markers_of(repository, *arguments):
 
 
 @pytest.mark.slow
-def test_each_sampled_case_runs_at_one_offset_and_a_protected_case_at_all(run_pytest, repository):
+@pytest.mark.parametrize("is_listed", [False, True])
+def test_each_sampled_case_runs_at_one_offset_and_a_protected_case_at_all(is_listed, run_pytest, repository, tmp_path):
+    if is_listed:
+        (tmp_path / "test_examples.py").write_text(EXAMPLES.replace(", pytest.mark.sampled", ""))
+        (tmp_path / SAMPLED_TESTS).parent.mkdir(parents=True)
+        functions = re.findall(r"def (\w+)", EXAMPLES)
+        (tmp_path / SAMPLED_TESTS).write_text("".join(f"test_examples.py::{name}\n" for name in functions))
     runs = [run_pytest(offset, "-m", markers_of(repository, "test-slow"))[1] for offset in "012"]
     counts = Counter(case for passed in runs for case in passed)
     assert counts == dict.fromkeys(SAMPLED, 1) | dict.fromkeys(PROTECTED, 3)
@@ -106,7 +113,8 @@ def test_the_offset_all_disables_sampling(run_pytest):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("offset", ["0", "1"])
-def test_a_named_test_runs_at_every_offset(offset, run_pytest):
+def test_a_named_test_or_file_runs_at_every_offset(offset, run_pytest):
+    assert run_pytest(offset, "test_examples.py")[1] == SAMPLED | PROTECTED
     _, passed = run_pytest(offset, "test_examples.py::test_single", "./test_examples.py::test_many[4]")
     assert passed == {"test_single", "test_many[4]"}
 
@@ -145,6 +153,12 @@ def test_a_recorded_case_is_in_the_second_tier_at_every_offset(run_pytest, repos
     assert run_pytest("0", "-m", markers_of(repository, "test"))[1] == {"test_quick", "test_kept"}
     for offset in "012":
         assert run_pytest(offset, "-m", markers_of(repository, "test-slow"))[1] == {"test_long[a b]"}
+
+
+def test_every_listed_test_exists(repository):
+    listed = [line.split("::") for line in read_sampled_tests(repository)]
+    assert listed
+    assert [name for file, name in listed if f"def {name}(" not in (repository / file).read_text()] == []
 
 
 def git(folder, *words):

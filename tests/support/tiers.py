@@ -1,13 +1,14 @@
 """The pytest plugin that assigns cases to tiers, from their markers, the sample offset and the recorded long cases."""
 
-import os
 import zlib
 from collections import Counter
+from pathlib import Path
 
 import pytest
 from long_cases import read_long_cases
 from sample_offset import ALL, INTERVAL, VARIABLE, choose_offset
 
+SAMPLED_TESTS = Path("tests/support/sampled_tests.txt")
 OFFSET = pytest.StashKey[str]()
 
 
@@ -36,9 +37,10 @@ def pytest_terminal_summary(terminalreporter, config) -> None:
 def pytest_collection_modifyitems(config, items) -> None:
     """Add `slow` and `full` markers before pytest selects by markers."""
     _expand_slow_after_first(items)
+    _mark_sampled(items, set(read_sampled_tests(config.rootpath)))
     # `--last-failed` collects only some cases, which changes their positions.
     if config.stash[OFFSET] != ALL and not config.getoption("lf", default=False):
-        _sample(items, int(config.stash[OFFSET]), _named_functions(config))
+        _sample(items, int(config.stash[OFFSET]), _named_paths(config))
     # Demotion comes last, so that a case of the first tier is never sampled.
     _demote(items, read_long_cases(config.rootpath))
 
@@ -51,15 +53,22 @@ def _has(item, *markers: str) -> bool:
     return any(item.get_closest_marker(marker) for marker in markers)
 
 
-def _named_functions(config) -> set[str]:
-    """Return the test functions that the command line names, as in `FILE::FUNCTION` or `FILE::FUNCTION[CASE]`."""
-    functions = set()
-    for argument in config.args:
-        file, separator, name = argument.partition("[")[0].partition("::")
-        if separator:
-            path = os.path.relpath(config.invocation_params.dir / file, config.rootpath)
-            functions.add(f"{path}::{name}")
-    return functions
+def _named_paths(config) -> set[Path]:
+    """Return the files and folders that the command line names, also in node IDs."""
+    return {(config.invocation_params.dir / argument.partition("::")[0]).resolve() for argument in config.args}
+
+
+def read_sampled_tests(root: Path) -> list[str]:
+    """Return the node IDs of the test functions that are `sampled` without a decorator."""
+    path = root / SAMPLED_TESTS
+    lines = path.read_text(encoding="utf-8").splitlines() if path.exists() else []
+    return [line for line in lines if line and not line.startswith("#")]
+
+
+def _mark_sampled(items, functions: set[str]) -> None:
+    for item in items:
+        if _function(item) in functions:
+            item.add_marker("sampled")
 
 
 def _expand_slow_after_first(items) -> None:
@@ -71,13 +80,14 @@ def _expand_slow_after_first(items) -> None:
             seen.add(_function(item))
 
 
-def _sample(items, offset: int, exempt_functions: set[str]) -> None:
+def _sample(items, offset: int, named_paths: set[Path]) -> None:
     """Keep every third `slow` case of each `sampled` function in the second tier, and mark the others `full`."""
     positions = Counter()
     for item in items:
         function = _function(item)
         is_candidate = _has(item, "sampled") and _has(item, "slow") and not _has(item, "never_sampled", "full")
-        if is_candidate and function not in exempt_functions:
+        # A file that is run by name runs completely.
+        if is_candidate and item.path.resolve() not in named_paths:
             # Each function starts at its own phase, or else one offset would get every function's first case.
             phase = zlib.crc32(function.encode())
             if (phase + positions[function]) % INTERVAL != offset:
