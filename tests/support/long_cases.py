@@ -10,7 +10,7 @@ import pytest
 
 RECORD = Path("tests/support/long_cases.txt")
 HEADER = "# The cases that `make test` leaves to the second tier, with their CPU seconds. Run `make long-cases`.\n"
-RECORD_SECONDS = 0.15
+RECORD_SECONDS = 0.1
 # The margin keeps a slower machine, or the first import of z3, from filling the report.
 REPORT_SECONDS = 1.0
 REPORT_LINES = 10
@@ -49,6 +49,7 @@ class CaseTimer:
 
     def __init__(self) -> None:
         self.started = 0.0
+        self.has_run_hypothesis = False
         self.seconds: dict[str, float] = {}
 
     def pytest_runtest_logstart(self) -> None:
@@ -67,7 +68,12 @@ class CaseTimer:
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self, item, call):
         report = yield
-        if call.when == "call" and not item.get_closest_marker("never_demoted"):
+        if call.when != "call":
+            return report
+        if item.get_closest_marker("hypothesis") and not self.has_run_hypothesis:
+            # In its first test, Hypothesis spends a second scanning the imported modules for constants.
+            self.has_run_hypothesis = True
+        elif not item.get_closest_marker("never_demoted"):
             report.cpu_seconds = _cpu_seconds() - self.started
         return report
 
