@@ -40,7 +40,7 @@ FOR_IT  := build/packages-for-pyodide
 
 help:
 	@echo "make demo        verify Raft, Paxos and gossip, and draw the counterexamples of their broken variants"
-	@echo "make test        the first tier of tests, in under three minutes"
+	@echo "make test        the first tier of tests, in about three minutes"
 	@echo "make test-slow   the second tier: long differential, database, browser and release tests"
 	@echo "                 the commit selects a third of the sampled cases; QUORATE_TEST_OFFSET=0, 1, 2 or all overrides it"
 	@echo "make test-both   both tiers"
