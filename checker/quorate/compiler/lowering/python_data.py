@@ -15,7 +15,7 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.lowering.coercion import NOTHING, is_assignable, join, non_optional
-from quorate.compiler.lowering.constant_tables import field_literal
+from quorate.compiler.lowering.constant_tables import field_literal, standing_for
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import with_prelude
 from quorate.compiler.lowering.dict_sources import is_dict_expression
@@ -51,8 +51,15 @@ def construct_object(ctx: LoweringContext, cls: type, node: ast.Call) -> ir.Expr
         raise ctx.error(
             code, f"{cls.__name__}: {error}", node, f"its fields are {', '.join(field_names(cls))}"
         ) from None
-    defaults = {name: field_literal(value, node) for name, value in field_defaults(cls).items() if name not in given}
+    defaults = {name: _default_literal(cls, name, node) for name in field_defaults(cls) if name not in given}
     return _make(ctx, cls, {}, defaults | given, node)
+
+
+def _default_literal(cls: type, name: str, node: ast.Call) -> ast.expr:
+    value = field_defaults(cls)[name]
+    literal = field_literal(value, node)
+    is_one_object = value is field_defaults(cls)[name]
+    return standing_for(literal, value) if is_one_object else literal
 
 
 def lower_copy(ctx: LoweringContext, copier: Any, node: ast.Call) -> ir.Expr | None:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from quorate.compiler.objects.marks import SourceNode
-from quorate.compiler.objects.paths import ANY, NEW, SIZE, Key, Path, Root, Step, is_exact, map_keys
+from quorate.compiler.objects.paths import ANY, NEW, SIZE, Key, Path, Root, Step, is_exact, map_keys, precedes
 
 
 class Origin(NamedTuple):
@@ -90,9 +90,7 @@ class AliasTracker:
         for left, right in ((one, other), (other, one)):
             if left.kind == right.kind == "constant":
                 return bool(left.value == right.value)
-            if left.kind == "constant" and right.kind == "from":
-                return bool(left.value >= right.value)
-            if left.kind == "earlier" and left.value == right:
+            if precedes(left, right) or (left.kind == "earlier" and left.value == right):
                 return False
         return frozenset({one, other}) not in self.facts.unequal
 
@@ -201,6 +199,9 @@ class AliasTracker:
         if one != other and ANY not in (one, other):
             self.facts = replace(self.facts, unequal=self.facts.unequal | {frozenset({one, other})})
 
+    def unequal_to(self, key: Key) -> list[Key]:
+        return [other for pair in self.facts.unequal if key in pair for other in pair - {key}]
+
     def forget_keys(self, root: Root, rename: Callable[[Key], Key] = lambda key: ANY) -> None:
         """Rename the keys that depend on a root, because its value changes."""
         if self.facts.unequal:
@@ -214,7 +215,8 @@ class AliasTracker:
 
         def renumbered(path: Path) -> Path:
             key = path[depth] if len(path) > depth and self.overlap(path, sequence) else SIZE
-            has_moved = isinstance(key, Key) and key != SIZE and (has_shifted or key.kind == "from the end")
+            is_relative = isinstance(key, Key) and key.kind in ("from the end", "from", "before")
+            has_moved = is_relative or (has_shifted and isinstance(key, Key) and key != SIZE)
             return (*path[:depth], ANY, *path[depth + 1 :]) if has_moved else path
 
         self._rewrite_paths(renumbered)

@@ -11,7 +11,7 @@ from quorate.compiler.objects.marks import ObjectMarks, SourceNode
 from quorate.compiler.objects.paths import Key, Path
 from quorate.compiler.objects.provenance import Provenance
 from quorate.data.errors import Span
-from quorate.language.objects.cells import Cell, SharedCells, types_along
+from quorate.language.objects.cells import Cell, SharedCells, declared_type, types_along
 from quorate.language.objects.findings import DEEP_COPY, MissedWrite, ObjectEffects, shallow_copier
 from quorate.language.types import RecordType
 from quorate.language.types.python_classes import is_mutable_class
@@ -71,7 +71,7 @@ def _missed_write(analysis: Provenance, doubt: Doubt) -> MissedWrite:
     if write.root.kind == "local":
         copier = shallow_copier(write.local_type) if write.local_type is not None else DEEP_COPY
     elif write.changed is not None and doubt.depth == len(write.changed) and link.is_whole:
-        copier = shallow_copier(types_along(analysis.model._meta.variables, write.changed)[-1][0])
+        copier = shallow_copier(declared_type(analysis.model._meta.variables, write.changed))
     else:
         copier = DEEP_COPY
     if link.holder.kind == "variable":

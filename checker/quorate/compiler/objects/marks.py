@@ -67,13 +67,13 @@ class ObjectMarks:
     conversions: set[int] = field(default_factory=set)
     """The temporaries of conversions, which rebuild a value although Python keeps the object."""
     lazy: set[int] = field(default_factory=set)
-    """The slots that hold a list of items that Python produces one at a time."""
+    """The slots of the lists, and of the loops, whose items Python produces one at a time."""
     names: dict[int, str] = field(default_factory=dict)
     """The source names of slots."""
     constants: _ByIdentity[int] = field(default_factory=_ByIdentity)
     """The expressions that yield the same object every time, such as a module-level list, with its identity."""
     repeated: _ByIdentity[bool] = field(default_factory=_ByIdentity)
-    """The comprehensions whose elements are all one object."""
+    """True for a comprehension whose elements are all one object, and False for one that only reorders a list."""
     shallow_copies: _ByIdentity[ir.Expr] = field(default_factory=_ByIdentity)
     deep_copies: _ByIdentity[bool] = field(default_factory=_ByIdentity)
     sources: _ByIdentity[SourceNode] = field(default_factory=_ByIdentity)

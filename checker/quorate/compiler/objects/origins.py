@@ -9,10 +9,11 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes
-from quorate.compiler.objects.aliases import AliasTracker, Origin
+from quorate.compiler.objects.aliases import AliasTracker, Origin, merge
 from quorate.compiler.objects.marks import ObjectMarks
 from quorate.compiler.objects.paths import (
     ANY,
+    NEW,
     SIZE,
     Key,
     Path,
@@ -22,6 +23,7 @@ from quorate.compiler.objects.paths import (
     local,
     map_keys,
     position_of,
+    slice_keys,
     step_into,
 )
 from quorate.language.types import NetworkType, OptionType, RecordType, SeqType, SetType, Type
@@ -135,7 +137,12 @@ class OriginAnalysis:
                 return self._select(self.origins(container), step_into(container.type, index))
             case ir.Choose(_, condition, then, otherwise):
                 self.read(condition)
-                return [*self.origins(then), *self.origins(otherwise)]
+                return [*self._conditional_origins(then), *self._conditional_origins(otherwise)]
+            case ir.Lazy(_, _, (first, *others)):
+                self.read(first)
+                for operand in others:
+                    self._read_all(self._conditional_origins(operand))
+                return []
             case ir.Do(_, (), result):
                 # This is the IR of `set(x)` and `dict(x)`.
                 return self.elements(self.origins(result))
@@ -151,14 +158,20 @@ class OriginAnalysis:
                 return self._build((ANY, item) for item in elements)
             case ir.Slice(_, sequence, start, stop):
                 self.read((start, stop))
-                first = ANY if start is None else key_of(start)
-                is_suffix = first.kind == "constant" and first.value >= 0
-                return self.elements(self.origins(sequence), Key("from", first.value) if is_suffix else ANY)
+                return self.elements(self.origins(sequence), slice_keys(value))
             case ir.Fold():
                 return self._fold(value)
             case ir.Operate():
                 return self._operate(value)
         return self._without_rule(value)
+
+    def _conditional_origins(self, value: ir.Expr) -> list[Origin]:
+        """Evaluate an expression that Python may skip, and whose assertions therefore need not hold afterwards."""
+        before = self.tracker.facts
+        origins = self.origins(value)
+        if self.tracker.facts is not before:
+            self.tracker.facts = merge(before, self.tracker.facts) or before
+        return origins
 
     def _operate(self, value: ir.Operate) -> list[Origin]:
         match value.operator, value.arguments:
@@ -204,6 +217,10 @@ class OriginAnalysis:
         """Evaluate one arbitrary iteration of a comprehension. It writes nothing that the next iteration reads."""
         outer_clauses = self.clauses
         unequal = self.tracker.facts.unequal
+        if self.tracker.facts.aliases:
+            # The objects of an earlier evaluation are other objects.
+            roots = {path[0] for alias in self.tracker.facts.aliases for path in (alias.one, alias.other)}
+            self.tracker.drop_roots({root for root in roots if root.made_by == fold.site})
         for loop in fold.loops:
             self.enter_loop(loop.slot, loop.domain)
             self.clauses += (loop.slot,)
@@ -215,9 +232,9 @@ class OriginAnalysis:
         elements = self.origins(fold.element)
         if fold.kind not in ("seq", "map"):
             self._read_all(elements)
-        origins = [origin for element in elements for origin in self._outside_fold(fold, element)]
+        origins = list(dict.fromkeys(origin for element in elements for origin in self._outside_fold(fold, element)))
         if self.marks.repeated.get(fold):
-            origins.append(Origin((ANY,), (_anonymous_root(fold),), is_repeated=True))
+            origins.append(Origin((ANY,), (NEW._replace(made_by=fold.site),), is_repeated=True))
         self.clauses = outer_clauses
         self.tracker.facts = replace(self.tracker.facts, unequal=unequal)
         if self.tracker.facts.aliases:
@@ -226,27 +243,41 @@ class OriginAnalysis:
 
     def _outside_fold(self, fold: ir.Fold, element: Origin) -> Iterable[Origin]:
         """Yield the origins that an element gives a comprehension, by paths that outlive the iteration."""
+        source = _through_iterator(fold, element.source)
         self.tracker.locate(element.source)
         prefix = (ANY,) if fold.kind in COLLECTION_FOLDS else ()
-        names = [((), element.source), *((name.below, name.path) for name in self.tracker.other_names(element.source))]
+        names: list[tuple[Path, Path]] = [((), source)]
+        if self._is_local_to(fold, source[0]):
+            names += ((name.below, name.path) for name in self.tracker.other_names(source))
         for below, path in names:
-            clauses = self.bound_in.get(path[0], ())
-            repeats = any(loop.slot not in clauses and not _varies_with(loop, path) for loop in fold.loops)
+            repeats = element.is_repeated or self._repeats(fold, path)
             if self._is_local_to(fold, path[0]):
                 self.tracker.read(path)
-                if not repeats or self.tracker.other_names(path):
-                    continue
-                path = (_anonymous_root(fold), *path[1:])
+                # An object from outside repeats only if its outer name does, and that has an origin of its own.
+                repeats = repeats and all(self._is_made_in(fold, name) for name in self.tracker.all_paths(path))
+                path = (path[0]._replace(made_by=fold.site), *path[1:])
             part = (*prefix, *_without_symbols((*element.part, *below)))
-            yield Origin(part, _without_symbols(path), element.is_repeated or repeats)
+            yield Origin(part, _without_symbols(path), repeats)
+
+    def _repeats(self, fold: ir.Fold, path: Path) -> bool:
+        """Return True if two iterations of a comprehension may give a path the same place."""
+        clauses = self.bound_in.get(path[0], ())
+        is_constant = any(loop.slot not in clauses and not _varies_with(loop, path) for loop in fold.loops)
+        return is_constant and self.marks.repeated.get(fold) is not False
+
+    def _is_made_in(self, fold: ir.Fold, path: Path) -> bool:
+        return self._is_local_to(fold, path[0]) or path[0].made_by is not None
 
     def _is_local_to(self, fold: ir.Fold, root: Root) -> bool:
         return any(loop.slot in self.bound_in.get(root, ()) for loop in fold.loops)
 
 
-def _anonymous_root(fold: ir.Fold) -> Root:
-    """Return a root for a new object that a comprehension repeats, and that has no path outside of it."""
-    return Root("iterator", -2 - fold.site)
+def _through_iterator(fold: ir.Fold, path: Path) -> Path:
+    """Replace a variable of a comprehension, at the start of a path, by the element that it holds."""
+    for loop in fold.loops:
+        if path[0] == local(loop.slot) and isinstance(loop.domain, ir.Elements):
+            return (Root("iterator", loop.slot), position_of(loop.slot), *path[1:])
+    return path
 
 
 def has_mutable_parts(kind: Type) -> bool:

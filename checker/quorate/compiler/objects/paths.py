@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any, Literal, NamedTuple, TypeAlias
 
 from quorate.compiler import ir
+from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH
 from quorate.language.types import OptionType, RecordType, SeqType, Type
 
 
@@ -14,18 +15,19 @@ class Root(NamedTuple):
 
     kind: Literal["variable", "local", "iterator", "constant", "new"]
     number: int
+    made_by: int | None = None
+    """The site of a comprehension, for the object that this root held in one of its iterations."""
 
 
 class Key(NamedTuple):
     """A subscript. Two equal keys denote the same element, unless their kind is in `VAGUE_KINDS`.
 
-    A "constant" is the number `value`, and "from" is any position that is at least that number. An "expression"
-    keeps its value while the roots in `reads` do. "from the end" wraps an expression that may be negative, and
-    "earlier" wraps a loop variable in any earlier iteration. "size" stands for the length and the order of a
-    collection.
+    A "constant" is the number `value`, and an "expression" keeps its value while the roots in `reads` do. "from the
+    end" wraps an expression that may be negative. "from" and "before" wrap the bound of a slice, and "earlier" a loop
+    variable in any earlier iteration. "size" stands for the length and the order of a collection.
     """
 
-    kind: Literal["constant", "from", "expression", "from the end", "earlier", "any", "size"]
+    kind: Literal["constant", "from", "before", "expression", "from the end", "earlier", "any", "size"]
     value: Any = None
     reads: frozenset[Root] = frozenset()
 
@@ -34,7 +36,7 @@ Step: TypeAlias = str | Key
 Path: TypeAlias = tuple[Any, ...]
 """A `Root`, followed by field names and keys."""
 
-VAGUE_KINDS = ("any", "earlier", "from")
+VAGUE_KINDS = ("any", "earlier", "from", "before")
 ANY = Key("any")
 SIZE = Key("size")
 NEW = Root("new", 0)
@@ -82,11 +84,64 @@ def step_into(owner: Type, selector: str | ir.Expr) -> Step:
         # The same tuple may be a record in one place and a sequence in another.
         is_tuple = isinstance(owner, RecordType) and owner.is_tuple
         return Key("constant", owner.positions[selector]) if is_tuple else selector  # type: ignore[attr-defined]
+    index = selector
+    while isinstance(index, ir.Convert):
+        index = index.value
+    match owner, index:
+        case SeqType(), ir.Choose(_, _, position, otherwise) if key_of(otherwise) == Key("constant", MAX_SEQ_LENGTH):
+            # Unpacking a sequence of the wrong length fails at this index.
+            return step_into(owner, position)
     key = key_of(selector)
-    index = selector.value if isinstance(selector, ir.Convert) else selector
     index_type = index.type.of if isinstance(index.type, OptionType) else index.type
     may_be_negative = isinstance(owner, SeqType) and getattr(index_type, "lo", -1) < 0
     return Key("from the end", key, key.reads) if may_be_negative and key != ANY else key
+
+
+def excluded_keys(container: ir.Expr) -> list[Key]:
+    """Return keys that no element of a collection has, as in `set(N) - {n}` and `[k for k in N if k != n]`."""
+    match container:
+        case ir.Convert(_, operand) | ir.Do(_, (), operand):
+            return excluded_keys(operand)
+        case ir.Operate(_, "difference", (_, ir.Display(_, items) | ir.Convert(_, ir.Display(_, items)))):
+            return list(map(key_of, items))
+        case ir.Fold(_, "seq" | "set", (ir.Loop(slot, _, (), conditions),), ir.Local() as item) if item.slot == slot:
+            pairs = [{key_of(left), key_of(right)} for left, right in filter(None, map(_unequal_operands, conditions))]
+            keys = [key for pair in pairs if key_of(item) in pair for key in pair]
+            return [key for key in keys if local(slot) not in key.reads]
+    return []
+
+
+def _unequal_operands(condition: ir.Expr) -> tuple[ir.Expr, ir.Expr] | None:
+    match condition:
+        case ir.Operate(_, "not", (ir.Operate(_, "eq", (left, right)),)):
+            return left, right
+    return None
+
+
+def slice_keys(value: ir.Slice) -> Key:
+    """Return a key for the positions that a slice may select."""
+    kind: Literal["from", "before"] = "before" if value.start is None else "from"
+    bound = value.stop if value.start is None else value.start
+    position = ANY if bound is None else step_into(value.sequence.type, bound)
+    return Key(kind, position, position.reads) if isinstance(position, Key) and position != ANY else ANY
+
+
+def precedes(one: Key, other: Key) -> bool:
+    """Return True if every position of one key is certainly lower than every position of the other."""
+    lowest = other.value if other.kind == "from" else other
+    if one.kind == "before":
+        return one.value == lowest or _is_lower(one.value, lowest)
+    return other.kind == "from" and _is_lower(one, lowest)
+
+
+def _is_lower(one: Key, other: Key) -> bool:
+    """Compare two single positions. The result is False if either may count from the end."""
+    match one, other:
+        case Key("constant", low), Key("constant", high):
+            return bool(low < high)
+        case Key("expression"), Key("expression", ("add", base, Key("constant", offset))):
+            return bool(base == one and offset > 0)
+    return False
 
 
 def is_exact(path: Path) -> bool:

@@ -19,7 +19,18 @@ from quorate.compiler.ir_walk import locals_read, read_set, walk_ir
 from quorate.compiler.objects.aliases import Alias, Doubt, Facts, Link, Origin, merge
 from quorate.compiler.objects.marks import ObjectMarks, SourceNode
 from quorate.compiler.objects.origins import OriginAnalysis, has_distinct_values, has_mutable_parts
-from quorate.compiler.objects.paths import ANY, SIZE, Key, Path, Root, key_of, local, position_of, step_into
+from quorate.compiler.objects.paths import (
+    ANY,
+    SIZE,
+    Key,
+    Path,
+    Root,
+    excluded_keys,
+    key_of,
+    local,
+    position_of,
+    step_into,
+)
 from quorate.language.objects.cells import Cell, holds_immutable, types_along
 from quorate.language.types import BagType, NetworkType, SeqType, Type
 
@@ -122,13 +133,18 @@ class Provenance(OriginAnalysis):
         """Repeat the body until the facts at its start stop growing."""
         self.enter_loop(loop.slot, loop.domain)
         start = None
-        while (grown := merge(start, self._facts)) != start:
+        known = None
+        while (grown := merge(start, self._facts)) != start or known != self._flow_insensitive_facts():
             self._facts = start = grown
+            known = self._flow_insensitive_facts()
             self.next_element(loop.slot, loop.domain)
             self.run_block(loop.body)
             self._facts = merge(self._facts, self._at_label.pop(loop.label, None))
             self._end_iteration(loop.slot, loop.domain)
         self._facts = start
+
+    def _flow_insensitive_facts(self) -> tuple[int, ...]:
+        return len(self._assigned_variables), len(self._watchers), self.has_unknown_origin
 
     def enter_loop(self, slot: int, domain: ir.Domain) -> None:
         self.tracker.forget_keys(local(slot))
@@ -136,15 +152,21 @@ class Provenance(OriginAnalysis):
             self.read(domain)
             return
         origins = self.origins(domain.container)
+        for key in excluded_keys(domain.container):
+            self.tracker.assume_unequal(_any_element(slot), key)
         # A bag is Quorate's own class, and iterates over a copy.
         is_bag = isinstance(domain.container.type, BagType)
         self._bind(Root("iterator", slot), self.elements(origins) if is_bag else origins)
+        if slot in self.marks.lazy:
+            self._watch(Root("iterator", slot), domain.container)
 
     def next_element(self, slot: int, domain: ir.Domain) -> None:
         if isinstance(domain, ir.Elements):
             element = (Root("iterator", slot), position_of(slot))
             self.tracker.locate(element)
             self._bind(local(slot), [Origin((), element)] if domain.type.is_mutable else [])
+            for key in self.tracker.unequal_to(_any_element(slot)):
+                self.tracker.assume_unequal(key_of(ir.Local(domain.type, slot)), key)
 
     def _end_iteration(self, slot: int, domain: ir.Domain) -> None:
         """Turn the loop's variable and position into keys that differ from those of all later iterations."""
@@ -163,9 +185,13 @@ class Provenance(OriginAnalysis):
         self._bind(root, self.origins(statement.value), keeps_links=is_join)
         self.tracker.forget_keys(root)
         if statement.slot in self.marks.lazy:
-            paths = (path for slot in locals_read(statement.value) for path in self.tracker.all_paths((local(slot),)))
-            watched = {path[0] for path in paths} | {Root("variable", index) for index in read_set(statement.value)}
-            self._watchers[root] = watched, Link(self._source, root)
+            self._watch(root, statement.value)
+
+    def _watch(self, root: Root, value: ir.Expr) -> None:
+        """Make a list stale whenever something changes that its `value` reads, since Python produces it lazily."""
+        paths = (path for slot in locals_read(value) for path in self.tracker.all_paths((local(slot),)))
+        watched = {path[0] for path in paths} | {Root("variable", index) for index in read_set(value)}
+        self._watchers[root] = watched, Link(self._source, root)
 
     def _bind(self, root: Root, origins: list[Origin], *, keeps_links: bool = False) -> None:
         self.tracker.hold(origins, Link(self._source, root), keeps_links=keeps_links)
@@ -214,8 +240,9 @@ class Provenance(OriginAnalysis):
             self._change_contents(statement, path)
         else:
             self._replace(statement, path)
-            if mark.operand is None:
-                self._assigned_variables.add(root)
+        stores_object = isinstance(statement, ir.Update) or (mark.value or statement.value).type.is_mutable
+        if stores_object and (mark.operand is None or is_in_place):
+            self._assigned_variables.add(root)
 
     def _rebinds(self, root: Root, cell: Cell, operand: ast.expr | None) -> bool:
         """Return True for `+=` or `|=` on a cell that certainly holds a tuple or a frozenset."""
@@ -279,6 +306,11 @@ class Provenance(OriginAnalysis):
 
     def _link(self, path: Path) -> Link:
         return Link(self._source, path[0])
+
+
+def _any_element(slot: int) -> Key:
+    """Return the key for every element that the loop with the variable `slot` will reach."""
+    return Key("expression", Root("iterator", slot))
 
 
 def _without_duplicate_test(fold: ir.Fold) -> ir.Fold:

@@ -19,40 +19,45 @@ from quorate.language.source.locations import node_span
 from quorate.language.source.scopes import nonlocal_value
 from quorate.language.types import RecordType, Type
 
+ONE_OBJECT_HINT = "for one object, store its key in the second cell"
+
 
 def object_warnings(model: Any) -> tuple[Diagnostic, ...]:
     """Return the warnings for what has been found so far. The model's actions must have been compiled."""
     findings: ObjectFindings = model._object_findings
+    sharing = {shared.span: warning for shared, warning in reversed(list(_sharing_warnings(model, findings)))}
     warnings: dict[Span, Diagnostic] = {}
     for sees_write, by_action in ((False, findings.compiled), (True, findings.observed)):
         for name, effects in by_action.items():
             # The IR of an action that does not compile is incomplete.
             for missed in effects.missed if findings.on_objects.get(name) == sees_write else ():
-                warnings.setdefault(missed.origin, _missed_write_warning(missed, sees_write=sees_write))
-    for shared, warning in _sharing_warnings(model, findings):
-        warnings.setdefault(shared.span, warning)
-    return tuple(sorted(warnings.values(), key=source_order))
+                # One copy must serve for all the writes that this name misses.
+                copiers = {other.copier for other in effects.missed if other.origin == missed.origin}
+                copied = missed if len(copiers) == 1 else missed._replace(copier=DEEP_COPY)
+                warning = _missed_write_warning(copied, sees_write=sees_write, stays_shared=missed.origin in sharing)
+                warnings.setdefault(missed.origin, warning)
+    return tuple(sorted((sharing | warnings).values(), key=source_order))
 
 
 # -- within a step
 
 
-def _missed_write_warning(missed: MissedWrite, *, sees_write: bool) -> Diagnostic:
-    """`sees_write` is True for code that runs in CPython, and therefore has Python's meaning."""
+def _missed_write_warning(missed: MissedWrite, *, sees_write: bool, stays_shared: bool) -> Diagnostic:
+    """`sees_write` is True for code that runs in CPython, and therefore has Python's meaning. `stays_shared` is True
+    if a later step could also change the object."""
     origin = f"line {missed.origin.line}"
     write = _line(missed.write, missed.origin)
-    copy = missed.copier.format(_copied_text(missed))
+    copy = _explicit_copy(missed)
     if missed.kind == "store":
         subject = f"{origin} stores"
         compiled = f"{subject} a copy, but in Python the change in {write} would show in both places"
         interpreted = f"{subject} the object itself, so the change in {write} shows in both places"
-        hint = f"for separate objects, store {copy}; for the same contents, make the change before {origin}"
+        sharing = ONE_OBJECT_HINT if stays_shared else f"for the same contents, make the change before {origin}"
+        hint = f"for separate objects, store {copy}; {sharing}"
     elif missed.kind == "loop":
         subject = f"the loop in {origin}"
         compiled = f"{subject} iterates over a snapshot, but in Python it would see the change in {write}"
         interpreted = f"{subject} sees the change in {write}"
-        listed = f"list({_copied_text(missed)})"
-        copy = DEEP_COPY.format(listed) if missed.copier == DEEP_COPY else listed
         hint = f"for the old contents, iterate over {copy}; for the new ones, loop over the keys and index self"
     else:
         subject = f"{missed.name} from {origin}" if missed.name.isidentifier() else f"the value from {origin}"
@@ -63,16 +68,31 @@ def _missed_write_warning(missed: MissedWrite, *, sees_write: bool) -> Diagnosti
     return Diagnostic("Q912" if missed.kind == "store" else "Q910", message, missed.origin, hint, "warning")
 
 
-def _copied_text(missed: MissedWrite) -> str:
-    """Return the source of the value that an explicit copy would wrap, or an ellipsis if that is not plain to see."""
+def _explicit_copy(missed: MissedWrite) -> str:
+    """Return the source of the copy. It has an ellipsis for a value that is not plain to see."""
+    is_deep = missed.copier == DEEP_COPY
     text = missed.origin.text()
     with suppress(SyntaxError):
         match missed.kind, ast.parse(text).body:
-            case "loop", [ast.Expr()]:
-                return text
+            case "loop", [ast.Expr(value)]:
+                return _copy_of_iterable(value, is_deep=is_deep)
+            case _, [ast.Assign([ast.Name()], ast.Call(ast.Attribute(_, "values" | "items" | "keys")) as value)]:
+                return _copy_of_iterable(value, is_deep=is_deep)
             case _, [ast.Assign([ast.Name() | ast.Attribute() | ast.Subscript()], value)] if _is_path(value):
-                return ast.unparse(value)
-    return "..."
+                return missed.copier.format(ast.unparse(value))
+    return missed.copier.format("...") if missed.kind != "loop" else "deepcopy(list(...))" if is_deep else "list(...)"
+
+
+def _copy_of_iterable(node: ast.expr, *, is_deep: bool) -> str:
+    """Put a deep copy around the collection itself, because Python cannot copy a view or an iterator."""
+    match node:
+        case _ if not is_deep:
+            return f"list({ast.unparse(node)})"
+        case ast.Call(ast.Attribute(owner, view), []) if _is_path(owner):
+            return f"deepcopy({ast.unparse(owner)}).{view}()"
+        case ast.Call(ast.Name("enumerate" | "reversed" as wrapper), [operand], []):
+            return f"{wrapper}({_copy_of_iterable(operand, is_deep=True)})"
+    return DEEP_COPY.format(ast.unparse(node) if _is_path(node) else f"list({ast.unparse(node)})")
 
 
 def _is_path(node: ast.expr) -> bool:
@@ -109,12 +129,12 @@ def _sharing_warning(variables: Mapping[str, Type], shared: SharedCells, change:
     one, other = sorted(map(describe_cell, (shared.one, shared.other)))
     cells = f"two cells {one}" if one == other else f"{one} and {other}"
     message = (
-        f"{cells} can end a step with one object; the next step has two copies, "
+        f"after line {shared.span.line}, {cells} can end a step with one object; the next step has two copies, "
         f"but in Python {_line(change, shared.span)} could affect both"
     )
     kind = types_along(variables, shared.one)[-1][0]
     copy = (DEEP_COPY if any(part.is_mutable for part in kind.parts) else shallow_copier(kind)).format("x")
-    hint = f"for separate objects, store a copy of each object x, as {copy}; for one, store its key in the second cell"
+    hint = f"for separate objects, store a copy of each object x, as {copy}; {ONE_OBJECT_HINT}"
     return Diagnostic("Q912", message, shared.span, hint, "warning")
 
 
@@ -155,7 +175,7 @@ def _possible_changes(functions: Iterable[FunctionType], labels: list[Label]) ->
     assignable: set[str] = set()
     collections: set[str] = set()
     for owner, *steps in labels:
-        fields = {} if steps else owner.fields
+        fields = owner.fields if isinstance(owner, RecordType) and not steps else {}
         assignable.update(fields)
         collections.update(name for name, kind in fields.items() if kind.is_mutable)
         collections.update(step for step in (owner, *steps) if isinstance(step, str))

@@ -41,6 +41,13 @@ def types_along(variables: Mapping[str, Type], cell: Cell) -> list[list[Type]]:
     return levels
 
 
+def declared_type(variables: Mapping[str, Type], cell: Cell) -> Type:
+    """Return the type of a cell, which may be an option or a union."""
+    if len(cell) == 1:
+        return variables[str(cell[0])]
+    return next(part for kind in types_along(variables, cell)[-2] for part in _parts_at(kind, cell[-1]))
+
+
 def alternatives(kind: Type) -> list[Type]:
     """Return the types that a value other than None may have."""
     if isinstance(kind, OptionType | UnionType):

@@ -9,7 +9,7 @@ from typing import Any, Literal, NamedTuple
 
 from quorate.data.errors import Span
 from quorate.language.objects.cells import Cell, SharedCells
-from quorate.language.types import BagType, MapType, RecordType, SeqType, SetType, Type
+from quorate.language.types import MapType, RecordType, SeqType, SetType, Type
 
 DEEP_COPY = "deepcopy({})"
 
@@ -62,8 +62,8 @@ def combined(*effects: ObjectEffects) -> ObjectEffects:
 
 
 def shallow_copier(kind: Type) -> str:
-    """Return the expression that copies the outermost object of a value. It compiles, unlike most deep copies."""
+    """Return the expression that copies the outermost object of a value. It needs no import, unlike a deep copy."""
     if isinstance(kind, RecordType) and kind.python_class is None and not kind.is_frozen:
         return "{}._replace()"
-    copiers: dict[type, str] = {SetType: "set({})", SeqType: "list({})", BagType: "list({})", MapType: "dict({})"}
+    copiers: dict[type, str] = {SetType: "set({})", SeqType: "list({})", MapType: "dict({})"}
     return copiers.get(type(kind), DEEP_COPY)
