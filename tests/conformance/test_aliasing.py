@@ -21,6 +21,8 @@ from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits
 from quorate.search.options import SearchOptions
 
+pytestmark = pytest.mark.never_sampled
+
 BATCH = 40
 ARGUMENTS = [{"i": i, "j": j} for i, j in itertools.product(range(2), repeat=2)]
 FAILS = "fails"

@@ -39,7 +39,7 @@ def with_compiled_only_marks(result: Result, model: Model) -> Result:
 
 def _is_absent_from_python(model: Model, trace: Trace) -> bool:
     # Imported lazily, because most models have no warning.
-    from quorate.execution.plain_python import in_plain_python
+    from quorate.execution.plain_python import fixed_set_order, in_plain_python
     from quorate.execution.rerun import replay_trace
     from quorate.execution.rerun_outcome import Blocked, Gone
 
@@ -47,6 +47,8 @@ def _is_absent_from_python(model: Model, trace: Trace) -> bool:
         if trace.parameters != model._meta.parameter_values:
             # A proof reports a violation in the smallest instance that has one.
             model = type(model)(**trace.parameters)
-        outcome = replay_trace(in_plain_python(model_for_trace(model, trace)), trace).outcome
-        return isinstance(outcome, Blocked | Gone)
+        plain = in_plain_python(model_for_trace(model, trace))
+        if isinstance(replay_trace(plain, trace).outcome, Blocked | Gone):
+            with fixed_set_order(plain):
+                return isinstance(replay_trace(plain, trace).outcome, Blocked | Gone)
     return False

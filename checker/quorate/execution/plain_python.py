@@ -6,23 +6,19 @@ each step. It uses none of the compiler's or the interpreter's rules for referen
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import Any
 
-from quorate.data.trace import Fault
 from quorate.language.actions import Action
+from quorate.language.call_graph import model_functions
 from quorate.language.interpreter import Interpreter
 from quorate.language.model import Model
-from quorate.language.objects.constants import Constants
 from quorate.language.objects.step import ObjectStep
 
 
 class PlainInterpreter(Interpreter):
     """The interpreter of a model from `in_plain_python`."""
-
-    def __init__(self, model: Model) -> None:
-        super().__init__(model)
-        self._constants = Constants(model)
 
     def new_step(self, view: Any) -> ObjectStep:
         return ObjectStep(view, is_lazy=False)
@@ -33,15 +29,20 @@ class PlainInterpreter(Interpreter):
     def call(
         self, action: Action, view: Any, arguments: Mapping[str, Any], body: Callable[..., Any] | None = None
     ) -> None:
+        # This saves the constants before any step can change one.
+        constants = self.constants
         step = self.new_step(view)
         try:
             (body or action.body)(view, **step.arguments(action, arguments))
             view._working.update(step.changes())
         finally:
-            self._constants.restore()
+            constants.restore()
         step.close()
 
     def holds(self, condition: Callable[..., Any], *views: Any) -> bool:
+        return self.holds_on_objects(condition, views)
+
+    def evaluate_condition(self, condition: Callable[..., Any], views: Sequence[Any]) -> bool:
         steps = list(map(self.new_step, views))
         try:
             return bool(condition(*views))
@@ -58,9 +59,21 @@ def in_plain_python(model: Model, interpreter: Callable[[Model], PlainInterprete
     return plain
 
 
-def is_beyond_python(fault: Fault) -> bool:
-    """Return True for the error of an operation that the language allows and Python's own classes lack.
+@contextmanager
+def fixed_set_order(model: Model) -> Iterator[None]:
+    """Make the model's functions iterate over Python's own sets in ascending order, as over those of the state.
 
-    An example is hashing a mutable dataclass in a local set. Plain Python then gives no second opinion on the step.
+    Python allows any order, so a difference counts only if it remains under this one. The change is slow, and can
+    wait until a difference has been found.
     """
-    return fault.kind == "exception" and fault.message.startswith(("TypeError", "AttributeError"))
+    # Imported lazily, because most rechecks find no difference.
+    from quorate.language.runtime_checks import add_runtime_checks
+
+    codes = {function: function.__code__ for function in model_functions(model)}
+    try:
+        for function in codes:
+            add_runtime_checks(function, type(model), is_predicate=False)
+        yield
+    finally:
+        for function, code in codes.items():
+            function.__code__ = code

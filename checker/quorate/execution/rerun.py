@@ -20,7 +20,7 @@ from quorate.execution.explain_violation import with_notes
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
-from quorate.execution.plain_python import in_plain_python
+from quorate.execution.plain_python import fixed_set_order, in_plain_python
 from quorate.execution.reason import Reason
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.execution.replay_recorded import (
@@ -68,13 +68,17 @@ def rerun(model: Model, recorded: Trace) -> Rerun:
         # Only instrumented code detects this error, and the fallback instruments it.
         build.fallback()
     result = replay_trace(model, recorded)
-    if isinstance(result.outcome, Still) or not _has_warned_actions(build):
+    is_compiled = isinstance(result.outcome, Still)
+    if (is_compiled and not recorded.only_in) or not _has_warned_actions(build):
         return result
-    in_python = replay_trace(in_plain_python(model), recorded)
-    if not isinstance(in_python.outcome, Still):
-        return result
-    trace = dataclasses.replace(in_python.outcome.trace, only_in="python")
-    return dataclasses.replace(in_python, outcome=Still(trace))
+    with fixed_set_order(model):
+        in_python = replay_trace(in_plain_python(model), recorded)
+    match result.outcome, in_python.outcome:
+        case Still(trace), Blocked() | Gone():
+            return dataclasses.replace(result, outcome=Still(dataclasses.replace(trace, only_in="compiled")))
+        case _, Still(trace) if not is_compiled:
+            return dataclasses.replace(in_python, outcome=Still(dataclasses.replace(trace, only_in="python")))
+    return result
 
 
 def _has_warned_actions(build: ModelBuild) -> bool:

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import ast
 import copy
+from collections.abc import Container
 from types import FunctionType
 from typing import Any
 
-from quorate.language.references import reference_names
+from quorate.language.collections import Map, Set
+from quorate.language.references import name_bindings, source_name, written_objects
 
 IMPLICIT_FORMS = {
     "resolve_difference": {"theirs = dict(self.known[j])": "theirs = self.known[j]"},
@@ -35,17 +37,39 @@ def without_explicit_copies(function: FunctionType, tree: ast.FunctionDef, model
     forms = IMPLICIT_FORMS.get(tree.name, {})
     if not forms:
         return tree
-    # If a user's edit writes through the local, the copy matters.
-    written = reference_names(function, model_class)
+    written = _written_names(function, tree, model_class)
     restored = copy.copy(tree)
     restored.body = [
-        statement if written & _bound_names(statement) else _implicit_form(statement, forms) for statement in tree.body
+        _implicit_form(statement, forms) if _has_only_copies(statement, written, model_class) else statement
+        for statement in tree.body
     ]
     return restored
 
 
-def _bound_names(statement: ast.stmt) -> set[str]:
-    return {node.id for node in ast.walk(statement) if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)}
+def _written_names(function: FunctionType, tree: ast.FunctionDef, model_class: Any) -> list[str | None]:
+    """Return the locals whose objects a function, or a helper, may change in place."""
+    nodes = list(ast.walk(tree))
+    bindings = [binding for node in nodes for binding in name_bindings(node)]
+    local_names = {name for name, _ in bindings}
+    paths = (path for node in nodes for path in written_objects(node, function, model_class, local_names))
+    names = list(map(source_name, paths))
+    for name in names:  # the list grows
+        names += {source_name(value) for target, value in bindings if target == name}.difference(names)
+    return names
+
+
+def _has_only_copies(statement: ast.stmt, written: Container[str | None], model_class: Any) -> bool:
+    """Return False if a user's model gives a call a further effect: it converts the value, or protects the state from
+    a write to one of the `written` locals."""
+    for node in ast.walk(statement):
+        match node:
+            case ast.Name(name, ast.Store()) if name in written:
+                return False
+            case ast.Call(ast.Name("set" | "dict" as copier), [ast.Subscript(ast.Attribute(_, variable))]):
+                entry = getattr(model_class._meta.lookup(variable), "value_type", None)
+                if not isinstance(entry, Set if copier == "set" else Map):
+                    return False
+    return True
 
 
 def _implicit_form(statement: ast.stmt, forms: dict[str, str]) -> ast.stmt:

@@ -53,6 +53,15 @@ def _is_exhausted_iterator(error: BaseException) -> bool:
     return isinstance(error, StopIteration) or isinstance(error.__cause__, StopIteration)
 
 
+def is_beyond_python(fault: Fault) -> bool:
+    """Return True for an error on plain objects that may come from an operation which only the language allows.
+
+    Examples are hashing a mutable dataclass in a local set, and comparing a stored list with a tuple.
+    """
+    is_unsupported = fault.kind == "exception" and fault.message.startswith(("TypeError", "AttributeError"))
+    return is_unsupported or fault.kind == "type"
+
+
 def fault_from_exception(error: Exception, action: str, arguments: Mapping[str, Any]) -> Fault:
     """Convert an exception to a `Fault`. An unexpected exception gets the kind "exception"."""
     message = str(error)

@@ -5,6 +5,8 @@ import textwrap
 import pytest
 from lint_file import lint
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """\
 from quorate import *
 class M(Model):
@@ -76,6 +78,9 @@ def diagnostics(tmp_path):
         ("for p in self.peer.values():\n self.promote(n)\n self.x = p.term", True),
         ("for k, p in self.peer.items():\n self.x = p.term\n self.promote(k)", False),
         ("self.promote_past(n, self.peer[n])", True),
+        ("me = self.peer[n]\nfor k in set(self.N) - {n}:\n self.follow(k, me)", False),
+        ("me = self.peer[n]\nfor k in [k for k in self.N if k != n]:\n self.follow(k, me)", False),
+        ("for k in self.group - {n}:\n me = self.peer[n]\n self.promote(k)\n self.x = me.term\n n = k", True),
         ("for k in self.N:\n me = self.peer[k]\n if k != n: self.promote(n)\n self.x = me.term", False),
     ],
 )

@@ -5,6 +5,8 @@ import textwrap
 import pytest
 from lint_file import lint
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """\
 from copy import copy, deepcopy
 from dataclasses import dataclass, field, replace
@@ -59,6 +61,19 @@ class M(Model):
         ("self.peers[a] = Peer()\nself.backup = self.peers[a]", True),
         ("new = Peer()\nself.peers[a] = new\nself.backup = new", True),
         ("seen = set()\nself.peers[a].seen = seen\nseen.add(b)", True),
+        ("self.history = self.history + self.history[1:]", True),
+        ("self.history = [peer for peer in self.history for _ in N]", True),
+        ("self.history = [peer for k in N for peer in [Peer()] for _ in N]", True),
+        ("self.backup = self.history[-1]\nself.history = self.history[1:]", True),
+        ("k = len(self.peers[a].seen) - 1\nself.history = self.history[:k] + self.history[k + 1 :]", True),
+        ("self.history = [peer for peer in self.history if peer.is_up]", False),
+        ("self.history.insert(0, Peer())", False),
+        ("self.history.sort(key=lambda peer: peer.is_up)\nself.history[0].is_up = False", False),
+        ("self.history.reverse()", False),
+        ("self.history = self.history[1:] + self.history[:1]", False),
+        ("k = len(self.peers[a].seen)\nself.history = self.history[:k] + self.history[k + 1 :]", False),
+        ("first, *rest = self.history\nself.history = rest\nself.backup = first", False),
+        ("self.backup = self.history[-1]\nself.history = self.history[:-1]", False),
         ("self.backup = deepcopy(self.peers[a])", False),
         ("self.backup = replace(self.peers[a], seen=set())", False),
         ("self.peers[a] = replace(self.peers[a], is_up=False)", False),

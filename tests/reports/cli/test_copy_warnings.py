@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 from lint_file import lint
 
+pytestmark = pytest.mark.never_sampled
+
 MODEL = """\
 from copy import deepcopy
 from quorate import *
@@ -51,6 +53,7 @@ def write(tmp_path, monkeypatch):
         "check m.py --format github",
         "check m.py --report page.html",
         "check m.py --reduce",
+        "check m.py --along step(n1),...",
         "check m.py --store states",
         "simulate m.py --walks 5",
         "prove m.py",
@@ -59,7 +62,7 @@ def write(tmp_path, monkeypatch):
         "test",
         "test --format json",
         "test --format junit",
-        "test --report page.html",
+        "test --format github",
     ],
 )
 def test_every_report_has_the_warning(write, quorate, command):
@@ -78,6 +81,7 @@ def test_a_suite_repeats_the_warning_for_a_reused_result_and_loses_no_claim(writ
         outcome = quorate("test")
         assert outcome.code == 0
         assert WARNING in " ".join(outcome.out.split())
+        assert WARNING in Path("quorate-out/test-report.html").read_text()
 
 
 @pytest.mark.parametrize(
@@ -102,6 +106,18 @@ def test_a_suite_repeats_the_warning_for_a_reused_result_and_loses_no_claim(writ
             "self.peer[n].term = 1\nself.grew = self.peer[n].term == 0",
         ),
         (
+            "old = self.peer\nself.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nself.grew = old[n].term > 0",
+            "bind deepcopy(self.peer)",
+            "old = deepcopy(self.peer)\nself.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nself.grew = old[n].term > 0",
+            "self.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nself.grew = self.peer[n].term > 0",
+        ),
+        (
+            "for p in self.peer.values():\n    self.peer[n].term = 1\n    self.grew = p.term == 0",
+            "iterate over deepcopy(self.peer).values()",
+            "for p in deepcopy(self.peer).values():\n    self.peer[n].term = 1\n    self.grew = p.term == 0",
+            "for k in self.N:\n    self.peer[n].term = 1\n    self.grew = self.peer[k].term == 0",
+        ),
+        (
             "self.sent = self.group\nself.group.add(n)",
             "store set(self.group)",
             "self.sent = set(self.group)\nself.group.add(n)",
@@ -124,3 +140,15 @@ def test_either_rewrite_ends_the_warning_and_compiles(write, body, hinted, with_
     assert hinted in warning.hint
     assert findings(with_copy) == []
     assert findings(as_in_python) == []
+
+
+@pytest.mark.slow
+def test_a_suite_searches_again_if_an_edit_keeps_the_ir_but_changes_the_meaning_in_python(write, quorate):
+    Path("quorate.toml").write_text('[[check]]\nmodel = "m.py"\n')
+    body = "old = self.group\nif self.grew:\n    {}\nelse:\n    {}\nself.grew = n in old"
+    in_place, rebinding = "self.group |= {n}", "self.group = self.group | {n}"
+    write(body.format(in_place, rebinding))
+    quorate("test")
+    assert "1 reused" in quorate("test").out
+    write(body.format(rebinding, in_place))
+    assert "reused" not in quorate("test").out

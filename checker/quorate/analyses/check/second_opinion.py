@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 
 from quorate.analyses.check.recheck.budget import RecheckBudget
 from quorate.analyses.check.recheck.recheck import AUDIT_WORK, DEFAULT_WORK, WARNED_WORK, Counted, recheck
 from quorate.compiler.build import ModelBuild
+from quorate.data.errors import InternalError
 from quorate.data.results import CheckResult
 from quorate.data.trace import Trace
+from quorate.execution.plain_python import fixed_set_order
 from quorate.host.deadline import Deadline
 from quorate.language.objects.constants import Constants
 from quorate.language.properties.base import Property
@@ -32,16 +35,24 @@ def with_recheck(
     """Attach the second opinion of plain Python. Raises InternalError if no warning explains a difference."""
     warned = build.model._object_findings.warned_actions
     units = AUDIT_WORK if options.audit else WARNED_WORK if warned else DEFAULT_WORK
-    return recheck(
-        build.model,
-        selected,
-        result,
-        counted,
-        RecheckBudget(units, deadline),
-        search=None if search is None else _SearchView(build, search),
-        warned=warned,
-        find_lasso=lambda prop: _lasso_on_objects(build, prop, options),
-    )
+
+    def run() -> CheckResult:
+        return recheck(
+            build.model,
+            selected,
+            result,
+            counted,
+            RecheckBudget(units, deadline),
+            search=None if search is None else _SearchView(build, search),
+            warned=warned,
+            find_lasso=lambda prop: _lasso_on_objects(build, prop, options),
+        )
+
+    with suppress(InternalError):
+        if (rechecked := run()).verdict == result.verdict and rechecked.properties == result.properties:
+            return rechecked
+    with fixed_set_order(build.model):
+        return run()
 
 
 def _lasso_on_objects(build: ModelBuild, prop: Property, options: SearchOptions) -> Trace | None:

@@ -26,7 +26,7 @@ def object_warnings(model: Any) -> tuple[Diagnostic, ...]:
     """Return the warnings for what has been found so far. The model's actions must have been compiled."""
     findings: ObjectFindings = model._object_findings
     sharing = {shared.span: warning for shared, warning in reversed(list(_sharing_warnings(model, findings)))}
-    warnings: dict[Span, Diagnostic] = {}
+    warnings: dict[Span | None, Diagnostic] = {}
     for sees_write, by_action in ((False, findings.compiled), (True, findings.observed)):
         for name, effects in by_action.items():
             # The IR of an action that does not compile is incomplete.
@@ -36,7 +36,8 @@ def object_warnings(model: Any) -> tuple[Diagnostic, ...]:
                 copied = missed if len(copiers) == 1 else missed._replace(copier=DEEP_COPY)
                 warning = _missed_write_warning(copied, sees_write=sees_write, stays_shared=missed.origin in sharing)
                 warnings.setdefault(missed.origin, warning)
-    return tuple(sorted((sharing | warnings).values(), key=source_order))
+    of_abstract = {item.span: item for other in findings.abstract_models.values() for item in object_warnings(other)}
+    return tuple(sorted((of_abstract | sharing | warnings).values(), key=source_order))
 
 
 # -- within a step

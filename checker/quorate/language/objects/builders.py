@@ -46,7 +46,7 @@ class Builder:
     def adopt(self, holder: Any, key: Any, get: Getter = operator.getitem, put: Setter = operator.setitem) -> None:
         """Replace the built-in collections that a step has stored at `holder[key]` with those of `containers.py`.
 
-        No code can observe this, because it replaces only immutable objects and those that have no other name.
+        This replaces only immutable objects and those that have no other name, so identity is unaffected.
         """
         is_unshared = _count_references(holder, key, get) <= _SOLE_REFERENCE
         item = get(holder, key)
@@ -234,6 +234,9 @@ class MapBuilder(_CompoundBuilder):
         is_total = type(item) is dict and not self.kind.key_type.is_mutable and item.keys() == set(self._keys)
         if is_total and is_unshared:
             item = Dict((key, item.pop(key)) for key in self._keys)
+        elif is_total and list(item) != self._keys:
+            # A map iterates in the order of its keys.
+            item.update([(key, item.pop(key)) for key in self._keys])
         if self.entry.has_collections and type(item) is Dict:
             for key in item:
                 self.entry.adopt(item, key)
@@ -296,6 +299,12 @@ class Entries(MutableMapping[Any, Any]):
 
     def __contains__(self, key: object) -> bool:
         return key in self._value
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, Mapping):
+            return NotImplemented
+        # `Mapping` would hash the keys, which may be mutable dataclasses.
+        return len(self) == len(other) and all(key in other and self[key] == other[key] for key in self)
 
     def __hash__(self) -> int:
         return hash(self.value())

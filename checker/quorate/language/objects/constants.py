@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import copy
 import operator
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from types import ModuleType
 from typing import Any
 
 from quorate.language.call_graph import model_functions
+from quorate.language.objects.sharing import walk_objects
 from quorate.language.python_types import class_records
 from quorate.language.source.locations import is_library_module
 from quorate.language.source.parse_cache import referenced_names
@@ -37,18 +38,39 @@ class Constants:
             if isinstance(contents, list | tuple | dict):
                 pending += contents.values() if isinstance(contents, dict) else contents
 
+    @property
+    def objects(self) -> list[Any]:
+        return [item for item, _ in self._saved]
+
     def restore(self) -> None:
         """Undo any changes to the constants."""
-        for item, saved in self._saved:
-            if is_data_object(item):
-                for name, value in saved.items():
-                    setattr(item, name, value)
-            elif _has_changed(item, saved):
-                item.clear()
-                (item.extend if isinstance(item, list) else item.update)(saved)
+        for item, saved in self._changed():
+            _restore(item, saved)
+
+    def restore_stored(self, variables: Mapping[str, Any]) -> bool:
+        """Undo the changes to those constants that a step has stored in `variables`. Return True if there are any."""
+        changed = self._changed()
+        stored = {id(item) for _, item in walk_objects(variables)} if changed else set()
+        for item, saved in changed:
+            if id(item) in stored:
+                _restore(item, saved)
+        return any(id(item) in stored for item, _ in changed)
+
+    def _changed(self) -> list[tuple[Any, Any]]:
+        return [(item, saved) for item, saved in self._saved if _has_changed(item, saved)]
+
+
+def _restore(item: Any, saved: Any) -> None:
+    if is_data_object(item):
+        for name, value in saved.items():
+            setattr(item, name, value)
+    else:
+        item.clear()
+        (item.extend if isinstance(item, list) else item.update)(saved)
 
 
 def _has_changed(item: Any, saved: Any) -> bool:
+    item = fields_of(item) if is_data_object(item) else item
     if isinstance(item, set) or len(item) != len(saved):
         return bool(item != saved)
     present, earlier = (item.values(), saved.values()) if isinstance(item, dict) else (item, saved)

@@ -46,6 +46,11 @@ class ObjectFindings:
     compiled: dict[str, ObjectEffects] = field(default_factory=dict)
     observed: dict[str, ObjectEffects] = field(default_factory=dict)
     traced: Counter[str] = field(default_factory=Counter)
+    """The number of steps that have been traced, to locate a snapshot."""
+    compared: Counter[str] = field(default_factory=Counter)
+    """The number of steps that have left their objects unchanged, and have also run on values."""
+    abstract_models: dict[str, Any] = field(default_factory=dict)
+    """The compiled abstract model of each refinement that has been checked."""
 
     @property
     def warned_actions(self) -> frozenset[str]:

@@ -8,7 +8,7 @@ from typing import Any
 from quorate.data.errors import Span
 from quorate.language.actions import Action, StepDisabled, StepPruned
 from quorate.language.call_graph import function_tree
-from quorate.language.objects.cells import SharedCells
+from quorate.language.objects.cells import Cell, SharedCells
 from quorate.language.objects.findings import ObjectEffects, combined
 from quorate.language.objects.sharing import shared_cells
 from quorate.language.objects.step import ObjectStep
@@ -23,23 +23,45 @@ def run_step(action: Action, body: Body, view: Any, arguments: Mapping[str, Any]
     After an exception the view keeps its objects, so that an explanation can evaluate expressions on them.
     """
     interpreter = view._interpreter
+    # This saves the constants before any step can change one.
+    constants = interpreter.constants
     step = ObjectStep(view, is_lazy=True)
     try:
-        body(view, **step.arguments(action, arguments))
+        changes, pairs = _run_body(step, view, lambda: body(view, **step.arguments(action, arguments)))
+    except _UnsavedState as error:
+        raise _located(error.fault, lambda: body(interpreter.restart(view), **arguments)) from None
+    finally:
+        vars(view)["_has_changed_constants"] = constants.restore_stored(step.objects)
+    step.close()
+    view._working.update(changes)
+    if pairs:
+        shared = tuple(SharedCells(one, other, _definition_span(action)) for one, other in pairs)
+        record(view, action, ObjectEffects(shared=shared))
+
+
+class _UnsavedState(Exception):  # noqa: N818 - control flow, not an error
+    def __init__(self, fault: ModelFault) -> None:
+        super().__init__(fault)
+        self.fault = fault
+
+
+def _run_body(step: ObjectStep, view: Any, run: Callable[[], Any]) -> tuple[dict[str, Any], list[tuple[Cell, Cell]]]:
+    """Return the variables that a step changes, and the pairs of cells that it leaves with one object."""
+    try:
+        run()
     except (StepDisabled, StepPruned):
-        vars(view)["_has_changed_objects"] = _has_changes(step)
+        vars(view)["_has_changed_objects"] = _has_changes(step) or None
+        raise
+    except Exception:
+        vars(view)["_has_changed_objects"] = True
         raise
     try:
         changes = step.changes()
         pairs = list(shared_cells(step.objects))
     except ModelFault as fault:
-        raise _located(fault, lambda: body(interpreter.restart(view), **arguments)) from None
-    step.close()
-    view._working.update(changes)
-    vars(view)["_has_changed_objects"] = bool(changes)
-    if pairs:
-        shared = tuple(SharedCells(one, other, _definition_span(action)) for one, other in pairs)
-        record(view, action, ObjectEffects(shared=shared))
+        raise _UnsavedState(fault) from None
+    vars(view)["_has_changed_objects"] = bool(changes) if step.objects else None
+    return changes, pairs
 
 
 def evaluate_condition(condition: Body, views: Sequence[Any]) -> bool:

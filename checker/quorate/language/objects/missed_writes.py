@@ -139,7 +139,9 @@ def _event(view: Any, frames: list[FrameType]) -> _Event:
     objects: dict[Holder, Any] = {
         (depth, name): item for depth, frame in enumerate(frames) for name, item in frame.f_locals.items()
     }
-    built = getattr(view._interpreter, "objects", {})
+    # A constant that a step stores is like a second variable with that object.
+    constants = {f"constant {id(item)}": item for item in view._interpreter.constants.objects}
+    built = getattr(view._interpreter, "objects", {}) | constants
     variables = {**view._working, **built}
     contents = {}
     for holder, item in (objects | {(None, name): value for name, value in variables.items()}).items():

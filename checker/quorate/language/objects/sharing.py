@@ -7,7 +7,7 @@ from typing import Any
 
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.cells import Cell
-from quorate.language.objects.containers import Bag
+from quorate.language.objects.containers import Bag, FrozenSet
 from quorate.language.types import ModelFault
 from quorate.language.types.python_classes import field_names, fields_of, is_data_object
 from quorate.language.types.record_objects import RecordObject
@@ -32,7 +32,8 @@ def shared_cells(variables: Mapping[str, Any]) -> Iterator[tuple[Cell, Cell]]:
         if is_data_object(item):
             for name in sorted(getattr(item, "__dict__", {}).keys() - field_names(type(item))):
                 raise ModelFault("range", f"{type(item).__name__} has no field {name!r}")
-        if (first := first_cells.setdefault(id(item), cell)) is not cell:
+        first = first_cells.setdefault(id(item), cell)
+        if first is not cell and not isinstance(item, frozenset | FrozenSet):
             yield first, cell
 
 

@@ -58,6 +58,7 @@ class RefinementChecker:
         """Raises LoadError if the mapping does not compile, MappingFailure if it fails, and StopAtLimit."""
         self.graph, self.abstract, self.code = graph, prop.abstract_model(model), RefinementKernel(cache_dir)
         kernel, limits = kernel_for_build(ModelBuild(self.abstract, cache_dir), ()), graph.search.limits
+        model._object_findings.abstract_models[prop.name] = self.abstract
         location = find_declaration(type(model), prop.name)
         span = None if location is None else location.span()
         mapper = StateMapper(model, graph.search.kernel.layout, prop.mapping, kernel, self.abstract, span)

@@ -28,6 +28,8 @@ def format_junit(report: SuiteReport) -> str:
         if element := _element_name(outcome):
             message = _xml_attr(list_findings(outcome)[0])
             lines.append(f"      <{element} message={message}>{escape(_xml_safe(_details(outcome)))}</{element}>")
+        if outcome.warning is not None:
+            lines.append(f"      <system-err>{escape(_xml_safe(outcome.warning))}</system-err>")
         lines.append("    </testcase>")
     for loss in result.removed:
         lines.append(f'    <testcase classname="baseline" name={_xml_attr(loss.check)}>')

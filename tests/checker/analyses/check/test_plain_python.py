@@ -16,11 +16,15 @@ from quorate import (
     check,
     eventually,
     invariant,
+    reachable,
+    refines,
     require,
 )
 from quorate.compiler.objects.aliases import AliasTracker
 from quorate.data.errors import InternalError
-from quorate.data.verdict import Holds
+from quorate.data.verdict import Holds, Vacuous
+
+pytestmark = pytest.mark.never_sampled
 
 
 class Tally(Model):
@@ -81,6 +85,7 @@ def test_a_counterexample_that_plain_python_lacks_says_so_first(quorate, tmp_pat
     assert outcome.out.startswith("✗ Not in plain Python")
     data = json.loads(quorate("check", f"{__file__}:Alone", "--no-z3", "--out", tmp_path, "--format", "json").out)
     assert data["plain_python"]["counterexample_only_in"] == "compiled"
+    assert quorate("show", tmp_path / "never_both.trace.json").out.startswith("✗ Not in plain Python")
 
 
 def test_a_liveness_property_that_only_plain_python_violates_gets_a_lasso():
@@ -89,13 +94,44 @@ def test_a_liveness_property_that_only_plain_python_violates_gets_a_lasso():
     assert trace.steps[-1].state["decided_by"] == 1
 
 
-def test_a_difference_that_a_warning_explains_stays_a_warning(quorate):
+def test_a_difference_that_a_warning_explains_stays_a_warning():
     result = check(Harmless)
     assert result.verdict == Holds()
     assert result.recheck.differs_in == ("vote",)
-    output = quorate("check", f"{__file__}:Harmless", "-v", "--audit").out
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("arguments", [("Harmless",), ("Harmless", "--audit"), ("Harmless", "--reduce"), ("Tally",)])
+def test_no_report_of_a_difference_says_that_plain_python_agrees(quorate, arguments, tmp_path):
+    output = quorate("check", f"{__file__}:{arguments[0]}", *arguments[1:], "-v", "--no-z3", "--out", tmp_path).out
     assert "plain Python differs in vote" in output
     assert "plain Python agrees" not in output
+
+
+class Unanimous(Harmless):
+    @reachable
+    def both_decide(self):
+        return self.decided_by == 2
+
+
+def test_a_state_that_only_compiled_code_reaches_is_no_witness():
+    assert isinstance(check(Unanimous).properties["both_decide"].verdict, Vacuous)
+
+
+class Exact(Harmless):
+    def vote(self, v):
+        require(v not in self.votes and not self.decided_by)
+        self.decided_by = 2 if self.votes else 0
+        self.votes.add(v)
+
+    implements = refines(Harmless)
+
+
+def test_the_warning_of_an_abstract_model_explains_a_difference():
+    result = check(Exact)
+    assert result.verdict == Holds()
+    assert [warning.code for warning in result.python_warnings] == ["Q910"]
+    assert result.recheck.differs_in == ("vote",)
 
 
 def test_a_difference_without_a_warning_is_an_internal_error(monkeypatch):
@@ -134,27 +170,3 @@ def test_a_large_search_is_sampled_at_the_steps_with_a_warning():
     result = check(Large)
     assert not result.recheck.is_complete
     assert result.assert_violates("unseen").trace.only_in == "python"
-
-
-NOBODY = set()
-
-
-class FromConstant(Model):
-    """In Python, `ack` changes the module's constant."""
-
-    N = Node(2)
-    acks = Set(N, init=set())
-
-    @action(n=N)
-    def ack(self, n):
-        self.acks = NOBODY
-        self.acks.add(n)
-
-    @invariant
-    def at_most_one(self):
-        return len(self.acks) <= 1
-
-
-def test_a_change_to_a_constant_does_not_outlast_its_step():
-    assert check(FromConstant).states.distinct == 3
-    assert not NOBODY

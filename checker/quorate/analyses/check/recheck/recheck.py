@@ -11,9 +11,10 @@ from typing import Literal
 
 from quorate.analyses.check.recheck.budget import CALL_COST, OutOfWork, RecheckBudget
 from quorate.analyses.check.recheck.sampling import SearchView, StateComparison, ViolationFound, disagree
-from quorate.analyses.check.recheck.state_space import BeyondPython, LazyStateSpace
+from quorate.analyses.check.recheck.state_space import LazyStateSpace, NoInitialStates
 from quorate.analyses.check.recheck.violations import PlainViolation, SafetyClaims, counterexample
 from quorate.data.reasons.inconclusive import StoppedAtViolation
+from quorate.data.reasons.vacuous import NeverReached
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Recheck, fault_result
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated, worst_verdict
@@ -57,13 +58,17 @@ def recheck(
     run = _RecheckRun(model, selected, result, counted, budget, search, warned)
     is_complete = False
     violation: Trace | None = None
+    unreached: list[str] = []
     try:
         with budget.deadline.activate():
             run.confirm_counterexamples()
             if not run.has_claims:
                 return result
-            is_complete = run.confirm_safety() and run.confirm_liveness()
-    except (OutOfWork, BeyondPython):
+            if run.confirm_safety():
+                run.confirm_liveness()
+                unreached = run.unreached_goals()
+                is_complete = True
+    except (OutOfWork, NoInitialStates):
         pass
     except DeadlineExceeded:
         budget.is_cut_short = True
@@ -78,9 +83,14 @@ def recheck(
         violation = (find_lasso(found.prop) if warned else None) or disagree(f"{found.prop.name} does not hold")
     comparison = run.comparison
     seconds = time.perf_counter() - start
-    differing = tuple(sorted(comparison.differing))
-    outcome = Recheck(is_complete, seconds, budget.is_cut_short, len(comparison.compared), differing)
-    return replace(result if violation is None else _with_violation(result, violation), recheck=outcome)
+    # The recheck stops at a violation, often before it has compared the step that causes it.
+    differing = tuple(sorted(comparison.differing or (warned if violation or unreached else ())))
+    skipped = run.space.interpreter.runs_beyond_python
+    outcome = Recheck(
+        is_complete and not skipped, seconds, budget.is_cut_short, len(comparison.compared), differing, skipped
+    )
+    result = _with_unreached(result, unreached) if violation is None else _with_violation(result, violation)
+    return replace(result, recheck=outcome)
 
 
 class _LivenessViolated(Exception):  # noqa: N818 - control flow, not an error
@@ -108,10 +118,13 @@ class _RecheckRun:
         # A step that only plain Python takes can also violate a property that the search could not exercise.
         passing = (Holds, HoldsWithinBounds, Vacuous) if warned else (Holds, HoldsWithinBounds)
         passed = [item for item in result.properties if isinstance(item.verdict, passing)]
-        # The witness of a reachability property has been replayed already.
+        # The witness of a reachability property has been replayed already, with the copies of compiled code.
+        self.goals = {item.name for item in passed if item.kind == "reachable" and item.witness is not None and warned}
         names = {item.name for item in passed if item.kind != "reachable"}
         self.claimed = [prop for prop in selected if prop.name in names]
-        self.temporal = [prop for prop in self.claimed if prop.is_temporal]
+        abstract = {name: other._object_findings for name, other in model._object_findings.abstract_models.items()}
+        self.warned_refinements = {name: item.warned_actions for name, item in abstract.items() if item.warned_actions}
+        self.temporal = [prop for prop in self.claimed if prop.is_temporal and prop.name not in self.warned_refinements]
         self.has_claims = bool(self.claimed) or counted not in ("a part", "reduced states")
         has_no_deadlock = any(item.kind == "deadlock" for item in passed)
         safety = tuple(prop for prop in self.claimed if not prop.is_temporal)
@@ -119,7 +132,7 @@ class _RecheckRun:
         claims = SafetyClaims(
             with_lock_cycle_check(model, safety, deadlock=has_no_deadlock), has_no_deadlock, not may_fail
         )
-        self.space = LazyStateSpace(model, budget, with_fairness=bool(self.temporal))
+        self.space = LazyStateSpace(model, budget, with_fairness=bool(self.temporal or self.warned_refinements))
         self.comparison = StateComparison(model, self.space, claims, search, warned)
 
     def confirm_counterexamples(self) -> None:
@@ -183,19 +196,28 @@ class _RecheckRun:
         elif has_other_count:
             disagree(f"there are {total:,} states, not {distinct:,}")
 
-    def confirm_liveness(self) -> bool:
-        for prop in self.temporal:
+    def unreached_goals(self) -> list[str]:
+        """Return the reachability properties that no state of plain Python satisfies. All states must be compared."""
+        goals = (prop for prop in self.selected if prop.name in self.goals and self.counted != "a part")
+        return [goal.name for goal in goals if not any(self.space.holds(goal, s) for s in self.comparison.compared)]
+
+    def confirm_liveness(self) -> None:
+        for prop in (*self.temporal, *(prop for prop in self.selected if prop.name in self.warned_refinements)):
             # Imported lazily because most checks have no temporal property.
             from quorate.analyses.check.recheck.temporal import temporal_property_holds
 
             # The search reports the fairness that it needed, but plain Python may take other steps.
-            fairness = self.result.properties[prop.name].fairness
-            assumed = {fair.action for fair in fairness}
+            reported = self.result.properties[prop.name]
+            assumed = {fair.action for fair in reported.fairness}
             if self.warned:
                 assumed = {spec.name for spec in self.space.model._meta.fairness}
-            if not temporal_property_holds(self.space, prop, assumed):
+            holds = temporal_property_holds(self.space, prop, assumed)
+            if prop.name in self.warned_refinements:
+                # An abstract model must compile, so no search could find a counterexample that only Python has.
+                if holds == isinstance(reported.verdict, Violated):
+                    self.comparison.differing |= self.warned_refinements[prop.name]
+            elif not holds:
                 raise _LivenessViolated(prop)
-        return True
 
 
 def _confirmed_counterexample(model: Model, space: LazyStateSpace, violation: PlainViolation) -> Trace:
@@ -210,6 +232,17 @@ def _confirmed_counterexample(model: Model, space: LazyStateSpace, violation: Pl
     if isinstance(replay_trace(model, trace).outcome, Still):
         disagree(str(violation), violation.state)
     return trace
+
+
+def _with_unreached(result: CheckResult, goals: Collection[str]) -> CheckResult:
+    """Return the result of a search in which no state satisfies some reachability properties."""
+    if not goals:
+        return result
+    vacuous = Vacuous(NeverReached(within_bounds=bool(result.cuts)))
+    properties = (
+        replace(item, verdict=vacuous, witness=None) if item.name in goals else item for item in result.properties
+    )
+    return replace(result, verdict=worst_verdict((vacuous, result.verdict)), properties=PropertyResults(properties))
 
 
 def _with_violation(result: CheckResult, trace: Trace) -> CheckResult:

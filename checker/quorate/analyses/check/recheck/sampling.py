@@ -74,9 +74,12 @@ class StateComparison:
         """Return True if the search and plain Python have different successors, as a warning explains."""
         successors = self.space.successors(state)
         # The search stops expanding a state at its first failing step.
-        if self.search is None or successors.failure is not None or not self.claims.has_no_failure:
+        if successors.failure is not None:
             return False
-        actions = self.search.differing_actions(state, successors.by_action)
+        if self.search is None or not self.claims.has_no_failure:
+            actions = {name for name in self.warned if self._differs_from_values(state, name)}
+        else:
+            actions = self.search.differing_actions(state, successors.by_action)
         for action in sorted(actions.difference(self.warned)):
             disagree(f"{action} has other successors", state)
         self.differing |= actions
@@ -106,7 +109,7 @@ class StateComparison:
                 yield number
 
     def _sample_warned_steps(self, search: SearchView) -> None:
-        """Spend half of the budget on the actions with a warning, which the interpreter runs as compiled code does."""
+        """Spend half of the budget on the actions with a warning."""
         budget = self.space.budget
         reserve = budget.remaining // 2
         names = sorted(self.warned)
@@ -116,11 +119,15 @@ class StateComparison:
             state = search.state(number)
             budget.spend(len(state))
             for name in names:
-                plain = list(self.space.interpreter.transitions(state, only=name))
-                if plain != list(self.model._interpreter.transitions(state, only=name)):
+                if self._differs_from_values(state, name):
                     self.differing.add(name)
                     self._follow(search.path_to(number))
                     break
+
+    def _differs_from_values(self, state: State, action: str) -> bool:
+        """Compare the steps of an action with those of the interpreter, which runs it as compiled code does."""
+        plain = list(self.space.interpreter.transitions(state, only=action))
+        return plain != list(self.model._interpreter.transitions(state, only=action))
 
     def _follow(self, path: Sequence[State]) -> None:
         """Follow an execution of the search as far as plain Python does, and explore on from there."""

@@ -11,7 +11,7 @@ from quorate.analyses.check.recheck.budget import MeteredInterpreter, RecheckBud
 from quorate.data.errors import LoadError
 from quorate.data.trace import Fault
 from quorate.execution.conditions import ConditionError, condition_holds
-from quorate.execution.plain_python import in_plain_python, is_beyond_python
+from quorate.execution.plain_python import in_plain_python
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
 
@@ -35,14 +35,14 @@ class Successors:
     failure: Fault | None = None
 
 
-class BeyondPython(BaseException):
-    """The end of a recheck at a step that plain Python cannot run (see `is_beyond_python`)."""
+class NoInitialStates(BaseException):
+    """The end of a recheck at an `@init` method that fails in plain Python. A trace cannot show that."""
 
 
 class LazyStateSpace:
     """The states of a model in plain Python. `parents` has a predecessor of each that has been reached, or None.
 
-    Methods raise OutOfWork and BeyondPython, and ConditionError if a condition has no value.
+    Methods raise OutOfWork and NoInitialStates, and ConditionError if a condition has no value.
     """
 
     def __init__(self, model: Model, budget: RecheckBudget, *, with_fairness: bool) -> None:
@@ -62,16 +62,10 @@ class LazyStateSpace:
         except ConditionError:
             raise
         except LoadError:
-            # An `@init` fails, and a trace cannot show that.
-            raise BeyondPython from None
+            raise NoInitialStates from None
 
     def holds(self, condition: Callable[..., Any], *states: State) -> bool:
-        try:
-            return condition_holds(condition, *map(self.interpreter.at, states))
-        except ConditionError as error:
-            if is_beyond_python(error.fault):
-                raise BeyondPython from None
-            raise
+        return condition_holds(condition, *map(self.interpreter.at, states))
 
     def reachable(self, roots: Sequence[State] | None = None) -> Iterator[State]:
         """Yield each state that is reachable from the `roots`, by default the initial states, breadth first."""
@@ -97,13 +91,7 @@ class LazyStateSpace:
         return [target for target, _ in self.successors(state).steps]
 
     def has_step(self, old: State, new: State, action: str | None) -> bool:
-        return any(step.state == new for step in self._transitions(old, action))
-
-    def _transitions(self, state: State, action: str | None = None) -> Iterator[Transition]:
-        for step in self.interpreter.transitions(state, only=action):
-            if step.fault is not None and is_beyond_python(step.fault):
-                raise BeyondPython
-            yield step
+        return any(step.state == new for step in self.interpreter.transitions(old, only=action))
 
     def successors(self, state: State) -> Successors:
         if state not in self._successors:
@@ -112,7 +100,7 @@ class LazyStateSpace:
 
     def _expand(self, state: State) -> Successors:
         result = Successors()
-        for step in self._transitions(state):
+        for step in self.interpreter.transitions(state):
             self.budget.spend(len(state))
             if step.fault is not None:
                 result.failure = result.failure or step.fault

@@ -1,0 +1,40 @@
+"""Fingerprints omit the explicit copies of the shipped models, but nothing that changes a model's meaning."""
+
+import pytest
+
+from quorate.compiler.fingerprint import Fingerprinter
+from quorate.language.loading.finder import find_model
+
+pytestmark = pytest.mark.never_sampled
+
+MODEL = """\
+from quorate import *
+
+class M(Model):
+    N = Int(0, 1)
+    current_term = Map(N, N, init=0)
+    read_acks = Map(N, {entry}, init=())
+
+    @action(i=N)
+    def handle_heartbeat_reply(self, i):
+        term, acks = self.current_term[i], {value}
+        {use}
+"""
+
+
+@pytest.mark.parametrize(
+    ("entry", "use", "is_same"),
+    [
+        ("Set(N)", "require(len(acks) > term)", True),
+        ("Seq(N, 2)", "require(len(acks) > term)", False),
+        ("Set(N)", "acks.add(term)", False),
+    ],
+)
+def test_a_call_is_omitted_only_if_it_is_a_mere_copy(tmp_path, entry, use, is_same):
+    def fingerprint(name, value):
+        (tmp_path / name).write_text(MODEL.format(entry=entry, value=value, use=use))
+        model = find_model(str(tmp_path / name))()
+        return Fingerprinter(model).fingerprint(model._meta.actions[0].body)
+
+    explicit = fingerprint("explicit.py", "set(self.read_acks[i])")
+    assert (explicit == fingerprint("implicit.py", "self.read_acks[i]")) == is_same
