@@ -19,6 +19,8 @@ from quorate.language.types import Type
 
 NO_SITE = -1
 """The site of a compiler-generated operation that cannot fail."""
+MAX_SEQ_LENGTH = 4096
+"""The maximum length of a sequence that an expression builds."""
 
 
 @dataclass(frozen=True)

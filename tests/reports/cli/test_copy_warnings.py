@@ -106,10 +106,10 @@ def test_a_suite_repeats_the_warning_for_a_reused_result_and_loses_no_claim(writ
             "self.peer[n].term = 1\nself.grew = self.peer[n].term == 0",
         ),
         (
-            "old = self.peer\nself.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nself.grew = old[n].term > 0",
+            "old = self.peer\nself.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nrequire(old[n].term)",
             "bind deepcopy(self.peer)",
-            "old = deepcopy(self.peer)\nself.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nself.grew = old[n].term > 0",
-            "self.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nself.grew = self.peer[n].term > 0",
+            "old = deepcopy(self.peer)\nself.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nrequire(old[n].term)",
+            "self.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nrequire(self.peer[n].term)",
         ),
         (
             "for p in self.peer.values():\n    self.peer[n].term = 1\n    self.grew = p.term == 0",

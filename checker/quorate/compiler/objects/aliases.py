@@ -79,6 +79,8 @@ class AliasTracker:
     def __init__(self) -> None:
         self.facts = Facts()
         self.doubts: set[Doubt] = set()
+        self._roots_in_keys: set[Root] = set()
+        """The roots that a key of some fact, past or present, reads. Most assignments change none of them."""
 
     # -- queries
 
@@ -180,6 +182,7 @@ class AliasTracker:
         facts = self.facts
         if not facts.aliases and not facts.stale:
             return
+        self._note_keys(places)
         pairs = (Alias(a, b, link) for one, other, link in facts.aliases for a in moved(one) for b in moved(other))
         aliases = (alias for alias in pairs if alias.one != alias.other or not is_exact(alias.one))
         stale = ((path, doubt) for old, doubt in facts.stale for path in moved(old))
@@ -187,6 +190,7 @@ class AliasTracker:
 
     def add(self, aliases: Collection[Alias] = (), stale: Collection[tuple[Path, Doubt]] = ()) -> None:
         if aliases or stale:
+            self._note_keys([*(alias.one + alias.other for alias in aliases), *(path for path, _ in stale)])
             self.facts = Facts(self.facts.aliases.union(aliases), self.facts.stale.union(stale), self.facts.unequal)
 
     def drop_roots(self, roots: Collection[Root]) -> None:
@@ -194,6 +198,9 @@ class AliasTracker:
         self.facts = replace(self.facts, aliases=frozenset(kept))
 
     # -- keys
+
+    def _note_keys(self, paths: Iterable[Path]) -> None:
+        self._roots_in_keys.update(root for path in paths for step in path if type(step) is Key for root in step.reads)
 
     def assume_unequal(self, one: Key, other: Key) -> None:
         if one != other and ANY not in (one, other):
@@ -207,7 +214,8 @@ class AliasTracker:
         if self.facts.unequal:
             unequal = (keys for keys in self.facts.unequal if all(root not in key.reads for key in keys))
             self.facts = replace(self.facts, unequal=frozenset(unequal))
-        self._rewrite_paths(lambda path: map_keys(path, lambda key: rename(key) if root in key.reads else key))
+        if root in self._roots_in_keys:
+            self._rewrite_paths(lambda path: map_keys(path, lambda key: rename(key) if root in key.reads else key))
 
     def forget_positions(self, sequence: Path, *, has_shifted: bool) -> None:
         """Forget the positions that denote other elements after a sequence has changed its length."""

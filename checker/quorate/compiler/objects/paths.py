@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any, Literal, NamedTuple, TypeAlias
 
 from quorate.compiler import ir
-from quorate.compiler.lowering.coercion import MAX_SEQ_LENGTH
+from quorate.compiler.ir import MAX_SEQ_LENGTH
 from quorate.language.types import OptionType, RecordType, SeqType, Type
 
 

@@ -60,7 +60,7 @@ class ObjectStep:
             return object_type(value) if kind is None and isinstance(value, Type) else value
         if name not in self.objects:
             self.objects[name] = self._build(name, builder)
-        elif builder.has_collections:
+        elif builder.has_collections and not view._frozen:
             builder.adopt(self.objects, name)
         return self.objects[name]
 

@@ -29,7 +29,7 @@ DEFAULT_WORK = 50_000
 WARNED_WORK = 10 * DEFAULT_WORK
 """The budget if a warning says that compiled code may differ from Python."""
 AUDIT_WORK = 100 * DEFAULT_WORK
-SAMPLE_WORK = DEFAULT_WORK // 4
+SAMPLE_WORK = DEFAULT_WORK // 7
 """The part of the default budget that goes into a sample."""
 FORECAST_SHARE = 0.7
 """The share of the average cost so far that later states are assumed to need."""

@@ -66,6 +66,9 @@ def _is_lowered(node: ast.AST, own_names: set[str]) -> bool:
     match node:
         case ast.Call(ast.Name("min" | "max"), _, keywords):
             return any(keyword.arg != "default" for keyword in keywords)
+        case ast.Call(ast.Name("dict"), [ast.Attribute() | ast.Subscript()], []):
+            # The IR of this copy is the map itself.
+            return False
         case ast.Call(ast.Name(name)):
             return name not in own_names | DIRECT_BUILTINS | GUARDS
         case ast.Call(ast.Attribute(_, name)):
