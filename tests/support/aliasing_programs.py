@@ -59,7 +59,7 @@ VARIABLES = {
     "mb": ("Map(K, Box, init=Box(1, {1, 2}, [2, 1]))", "{k: Box(1, {1, 2}, [2, 1]) for k in K}"),
     "qb": ("Seq(Box, 4, init=[Box(1), Box(2)])", "[Box(1), Box(2)]"),
     "mr": ("Map(K, Row, init=Row(n=1, s={1, 2}))", "{k: self.Row(1, {1, 2}) for k in K}"),
-    "r2": ("Option(Row, init=None)", "None"),
+    "r2": ("Option(Row, init=Row(n=2, s={2}))", "self.Row(2, {2})"),
     "p": ("Var(Pair, init=Pair(1, {1, 2}))", "Pair(1, {1, 2})"),
     "cold": ("Var(Cold, init=Cold(frozenset({1, 2})))", "Cold(frozenset({1, 2}))"),
 }

@@ -19,7 +19,7 @@ from quorate.language.source.locations import node_span
 from quorate.language.source.scopes import nonlocal_value
 from quorate.language.types import RecordType, Type
 
-ONE_OBJECT_HINT = "for one object, store its key in the second cell"
+ONE_OBJECT_HINT = "for one object, keep it in one place and store its key in the other"
 
 
 def object_warnings(model: Any) -> tuple[Diagnostic, ...]:
@@ -53,19 +53,19 @@ def _missed_write_warning(missed: MissedWrite, *, sees_write: bool, stays_shared
         subject = f"{origin} stores"
         compiled = f"{subject} a copy, but in Python the change in {write} would show in both places"
         interpreted = f"{subject} the object itself, so the change in {write} shows in both places"
-        sharing = ONE_OBJECT_HINT if stays_shared else f"for the same contents, make the change before {origin}"
+        sharing = ONE_OBJECT_HINT if stays_shared else f"for the same contents, move the change before {origin}"
         hint = f"for separate objects, store {copy}; {sharing}"
     elif missed.kind == "loop":
         subject = f"the loop in {origin}"
         compiled = f"{subject} iterates over a snapshot, but in Python it would see the change in {write}"
         interpreted = f"{subject} sees the change in {write}"
-        hint = f"for the old contents, iterate over {copy}; for the new ones, loop over the keys and index self"
+        hint = f"for the old contents, iterate over {copy}; for the new ones, loop over a type and read through self"
     else:
         subject = f"{missed.name} from {origin}" if missed.name.isidentifier() else f"the value from {origin}"
         compiled = f"{subject} is a snapshot, but in Python it would see the change in {write}"
         interpreted = f"{subject} sees the change in {write}"
         hint = f"for the old value, bind {copy} in {origin}; for the new one, read it through self after {write}"
-    message = f"{interpreted}, because it runs in CPython; compiled code makes a copy" if sees_write else compiled
+    message = f"in CPython, {interpreted}, whereas compiled code would make a copy" if sees_write else compiled
     return Diagnostic("Q912" if missed.kind == "store" else "Q910", message, missed.origin, hint, "warning")
 
 
@@ -130,12 +130,12 @@ def _sharing_warning(variables: Mapping[str, Type], shared: SharedCells, change:
     one, other = sorted(map(describe_cell, (shared.one, shared.other)))
     cells = f"two cells {one}" if one == other else f"{one} and {other}"
     message = (
-        f"after line {shared.span.line}, {cells} can end a step with one object; the next step has two copies, "
-        f"but in Python {_line(change, shared.span)} could affect both"
+        f"after line {shared.span.line}, {cells} can share an object; the next step has two copies, "
+        f"but in Python {_line(change, shared.span)} could change both"
     )
     kind = types_along(variables, shared.one)[-1][0]
-    copy = (DEEP_COPY if any(part.is_mutable for part in kind.parts) else shallow_copier(kind)).format("x")
-    hint = f"for separate objects, store a copy of each object x, as {copy}; {ONE_OBJECT_HINT}"
+    copy = (DEEP_COPY if any(part.is_mutable for part in kind.parts) else shallow_copier(kind)).format("...")
+    hint = f"for separate objects, store {copy}; {ONE_OBJECT_HINT}"
     return Diagnostic("Q912", message, shared.span, hint, "warning")
 
 

@@ -82,10 +82,10 @@ def test_a_violation_that_only_plain_python_has_is_the_verdict(quorate, tmp_path
 def test_a_counterexample_that_plain_python_lacks_says_so_first(quorate, tmp_path):
     outcome = quorate("check", f"{__file__}:Alone", "--no-z3", "--out", tmp_path)
     assert outcome.code == 12
-    assert outcome.out.startswith("✗ Not in plain Python")
+    assert outcome.out.startswith("✗ Only in compiled code")
     data = json.loads(quorate("check", f"{__file__}:Alone", "--no-z3", "--out", tmp_path, "--format", "json").out)
     assert data["plain_python"]["counterexample_only_in"] == "compiled"
-    assert quorate("show", tmp_path / "never_both.trace.json").out.startswith("✗ Not in plain Python")
+    assert quorate("show", tmp_path / "never_both.trace.json").out.startswith("✗ Only in compiled code")
 
 
 def test_a_liveness_property_that_only_plain_python_violates_gets_a_lasso():
