@@ -141,7 +141,6 @@ def test_a_change_outside_the_state_is_found_through_another_name(model):
         ("def act(role):\n    match role:\n        case 1:\n            pass\nact(self.role)", "never equal"),
         ("is_idle = lambda phase: phase == 'idel'\nrequire(is_idle(self.phase))", "no value 'idel'"),
         ("require(self.role.is_first())", "never equal"),
-        ("require(isinstance(self.busy, dict))", "no Python class"),
         ("self.x = next(k for k in islice(cycle([0]), 1, None) if k)", "10,000 times"),
         ("while self.x < 2:\n    pass", "10,000 times"),
     ],
@@ -151,6 +150,11 @@ def test_a_mistake_that_the_compiler_cannot_see_is_a_runtime_error(model, body, 
     verdict = check(model(body)).verdict
     assert isinstance(verdict, Violated)
     assert message in verdict.trace.fault.message
+
+
+@pytest.mark.slow
+def test_a_map_is_a_dict_in_cpython(model):
+    assert check(model("assert isinstance(self.busy, dict)")).trace is None
 
 
 @pytest.mark.slow

@@ -283,7 +283,7 @@ REFUSED = {
     "open('file')": ("Q211", "open('file')", "action argument"),
     "x = os.environ['HOME']": ("Q211", "os", "action argument"),
     # Python's collection idioms
-    "x = copy.deepcopy(self.busy)": ("Q211", "copy.deepcopy(self.busy)", "assign"),
+    "x = copy.copy(self.busy)": ("Q211", "copy.copy(self.busy)", "dict(...)"),
     "x = deque()": ("Q211", "deque()", "class body"),
     "for a, b in itertools.zip_longest(self.items, self.items): self.n = a": (
         "Q211",

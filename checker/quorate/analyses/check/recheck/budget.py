@@ -36,11 +36,17 @@ class RecheckBudget:
         self.is_cut_short = False
         self._next_poll = units
         self._cpu_limit = time.process_time() + units * MAX_SECONDS_PER_UNIT
+        self._has_overrun = False
 
     def start_call(self) -> None:
         self.spend(CALL_COST)
-        if time.process_time() > self._cpu_limit:
+        if time.process_time() <= self._cpu_limit:
+            return
+        if self._has_overrun:
             raise OutOfWork
+        # In a large process, one pause of the garbage collector can take all the time.
+        self._has_overrun = True
+        self._cpu_limit = time.process_time() + self.remaining * MAX_SECONDS_PER_UNIT
 
     def spend(self, units: int) -> None:
         """Raise OutOfWork if the budget is used up, the time is over or the user interrupts."""
