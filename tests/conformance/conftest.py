@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.language.interpreter import Interpreter
+
 
 def module(name):
     """Import a module of this folder under its bare name, since test folders are not packages."""
@@ -87,3 +89,17 @@ def every_optimization(monkeypatch, sweep_eagerly):
     sweep_eagerly()
     monkeypatch.setattr("quorate.analyses.disk_search.results.MIN_TASK_BLOCKS", 1)
     monkeypatch.setattr("quorate.analyses.disk_search.results.TASKS_PER_LEVEL", 3)
+
+
+@pytest.fixture(scope="module")
+def injected_initial_states():
+    """Make the search and the recheck start with the transitions in a model's attribute `_injected`, if it has one."""
+    declared = Interpreter.initial_transitions
+
+    def initial_transitions(self, *arguments):
+        injected = vars(self.model).get("_injected")
+        return declared(self, *arguments) if injected is None else iter(injected)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Interpreter, "initial_transitions", initial_transitions)
+        yield

@@ -31,8 +31,9 @@ from quorate import (
     within,
 )
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated
-from quorate.language.interpreter import Interpreter
 from quorate.language.state import Transition
+
+pytestmark = pytest.mark.usefixtures("injected_initial_states")
 
 SIZE = 8
 KINDS = ("eventually", "always_eventually", "eventually_always", "leads_to", "recoverable")
@@ -169,20 +170,6 @@ def placed(graph: Edges, model_class=Walk) -> Walk:
         initial.append(Transition("init", {}, model._interpreter.make_state(dict(declared.state) | state)))
     vars(model)["_injected"] = initial
     return model
-
-
-@pytest.fixture(autouse=True, scope="module")
-def _injected_initial_states():
-    """Make both the search and the recheck start from the states of `placed`."""
-    declared = Interpreter.initial_transitions
-
-    def initial_transitions(self, *arguments):
-        injected = vars(self.model).get("_injected")
-        return declared(self, *arguments) if injected is None else iter(injected)
-
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Interpreter, "initial_transitions", initial_transitions)
-        yield
 
 
 NAMES = dict(zip(("comes", "comes_again", "comes_to_stay", "answered", "can_come"), KINDS, strict=True))

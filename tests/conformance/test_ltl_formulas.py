@@ -29,6 +29,8 @@ from quorate import (
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated
 from quorate.language.state import Transition
 
+pytestmark = pytest.mark.usefixtures("injected_initial_states")
+
 SIZE = 4
 ACTIONS = ("free", "weak", "strong")
 
@@ -114,7 +116,7 @@ class Case:
         for here in sorted(self.starts):
             state = {name: model.variables[name].check(one) for name, one in (values | {"here": here}).items()}
             found.append(Transition("init", {}, model._interpreter.make_state(dict(declared.state) | state)))
-        model._interpreter.initial_transitions = lambda: iter(found)
+        vars(model)["_injected"] = found
         return model
 
     def verdict(self, formula, near, cache):

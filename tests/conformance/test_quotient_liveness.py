@@ -197,5 +197,5 @@ def test_comparison_catches_a_quotient_that_forgets_the_permutations(monkeypatch
     forget_permutations(monkeypatch)
     with pytest.raises(InternalError, match="the recheck disagrees"):
         check(model, properties=["is_done"])
-    monkeypatch.setattr("quorate.analyses.check.recheck.recheck.recheck", lambda *_: None)
+    monkeypatch.setattr("quorate.analyses.check.second_opinion.with_recheck", lambda result, *_: result)
     assert (full.verdict.name, check(model, properties=["is_done"]).verdict.name) == ("violated", "holds")
