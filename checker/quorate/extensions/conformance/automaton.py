@@ -40,6 +40,8 @@ class MonitorAutomaton:
         self.initial = start or model._interpreter.initial_states()
         if not self.initial:
             raise NothingCheckedError(f"{type(model).__name__} has no initial state")
+        # The first step may run under a virtual clock, which must not see the import of the compiler.
+        model._interpreter.prepare_steps()
         self._python_engine = PythonEngine(model, interrupted)
         self.engine: StepEngine = self._python_engine
         self.is_engine_final = False
