@@ -137,7 +137,7 @@ def test_a_suite_warns_of_a_shared_object_although_it_reuses_the_search(quorate)
     Path("quorate.toml").write_text(SUITE)
     Path("lock.py").write_text(shared)
     for _ in range(2):
-        assert "stores a copy of self.peers[c]" in unwrapped(quorate("test", "--update").out)
+        assert "self.last and self.peers[...] can share an object" in unwrapped(quorate("test", "--update").out)
 
 
 @pytest.mark.slow

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from quorate.compiler.objects.marks import SourceNode
-from quorate.compiler.objects.paths import ANY, NEW, SIZE, Key, Path, Root, Step, is_exact, map_keys, precedes
+from quorate.compiler.objects.paths import ANY, NEW, SIZE, Path, PathKey, Root, Step, is_exact, map_keys, precedes
 
 
 class Origin(NamedTuple):
@@ -63,7 +63,7 @@ class Facts:
 
     aliases: frozenset[Alias] = frozenset()
     stale: frozenset[tuple[Path, Doubt]] = frozenset()
-    unequal: frozenset[frozenset[Key]] = frozenset()
+    unequal: frozenset[frozenset[PathKey]] = frozenset()
 
 
 def merge(one: Facts | None, other: Facts | None) -> Facts | None:
@@ -200,16 +200,18 @@ class AliasTracker:
     # -- keys
 
     def _note_keys(self, paths: Iterable[Path]) -> None:
-        self._roots_in_keys.update(root for path in paths for step in path if type(step) is Key for root in step.reads)
+        self._roots_in_keys.update(
+            root for path in paths for step in path if type(step) is PathKey for root in step.reads
+        )
 
-    def assume_unequal(self, one: Key, other: Key) -> None:
+    def assume_unequal(self, one: PathKey, other: PathKey) -> None:
         if one != other and ANY not in (one, other):
             self.facts = replace(self.facts, unequal=self.facts.unequal | {frozenset({one, other})})
 
-    def unequal_to(self, key: Key) -> list[Key]:
+    def unequal_to(self, key: PathKey) -> list[PathKey]:
         return [other for pair in self.facts.unequal if key in pair for other in pair - {key}]
 
-    def forget_keys(self, root: Root, rename: Callable[[Key], Key] = lambda key: ANY) -> None:
+    def forget_keys(self, root: Root, rename: Callable[[PathKey], PathKey] = lambda key: ANY) -> None:
         """Rename the keys that depend on a root, because its value changes."""
         if self.facts.unequal:
             unequal = (keys for keys in self.facts.unequal if all(root not in key.reads for key in keys))
@@ -223,8 +225,8 @@ class AliasTracker:
 
         def renumbered(path: Path) -> Path:
             key = path[depth] if len(path) > depth and self.overlap(path, sequence) else SIZE
-            is_relative = isinstance(key, Key) and key.kind in ("from the end", "from", "before")
-            has_moved = is_relative or (has_shifted and isinstance(key, Key) and key != SIZE)
+            is_relative = isinstance(key, PathKey) and key.kind in ("from the end", "from", "before")
+            has_moved = is_relative or (has_shifted and isinstance(key, PathKey) and key != SIZE)
             return (*path[:depth], ANY, *path[depth + 1 :]) if has_moved else path
 
         self._rewrite_paths(renumbered)

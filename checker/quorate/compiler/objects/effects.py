@@ -8,7 +8,7 @@ from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.objects.aliases import Doubt
 from quorate.compiler.objects.marks import ObjectMarks, SourceNode
-from quorate.compiler.objects.paths import Key, Path
+from quorate.compiler.objects.paths import Path, PathKey
 from quorate.compiler.objects.provenance import Provenance
 from quorate.data.errors import Span
 from quorate.language.objects.cells import Cell, SharedCells, declared_type, types_along
@@ -85,7 +85,7 @@ def _cell(analysis: Provenance, path: Path) -> Cell:
     for step in path[1:]:
         owners = types_along(analysis.model._meta.variables, cell)[-1]
         names = [name for kind in owners if isinstance(kind, RecordType) for name in kind.fields]
-        is_tuple_item = isinstance(step, Key) and step.kind == "constant" and 0 <= step.value < len(names)
+        is_tuple_item = isinstance(step, PathKey) and step.kind == "constant" and 0 <= step.value < len(names)
         cell += (step if isinstance(step, str) else names[step.value] if is_tuple_item else None,)
     return cell
 

@@ -15,8 +15,8 @@ from quorate.compiler.objects.paths import (
     ANY,
     NEW,
     SIZE,
-    Key,
     Path,
+    PathKey,
     Root,
     Step,
     key_of,
@@ -94,7 +94,7 @@ class OriginAnalysis:
             origins = [*origins, Origin((), (Root("constant", identity),))]
         return origins
 
-    def elements(self, origins: Iterable[Origin], keys: Key = ANY) -> list[Origin]:
+    def elements(self, origins: Iterable[Origin], keys: PathKey = ANY) -> list[Origin]:
         """Return the origins of a new collection that has the elements at `keys` of another."""
         copied = []
         for part, source, is_repeated in origins:
@@ -152,7 +152,7 @@ class OriginAnalysis:
             case ir.Make(RecordType() as kind, fields):
                 return self._build(zip((step_into(kind, name) for name in kind.fields), fields, strict=True))
             case ir.Display(SeqType(), elements):
-                return self._build((Key("constant", position), item) for position, item in enumerate(elements))
+                return self._build((PathKey("constant", position), item) for position, item in enumerate(elements))
             case ir.Display(_, elements):
                 self.read(elements)
                 return self._build((ANY, item) for item in elements)

@@ -19,7 +19,7 @@ class Root(NamedTuple):
     """The site of a comprehension, for the object that this root held in one of its iterations."""
 
 
-class Key(NamedTuple):
+class PathKey(NamedTuple):
     """A subscript. Two equal keys denote the same element, unless their kind is in `VAGUE_KINDS`.
 
     A "constant" is the number `value`, and an "expression" keeps its value while the roots in `reads` do. "from the
@@ -32,13 +32,13 @@ class Key(NamedTuple):
     reads: frozenset[Root] = frozenset()
 
 
-Step: TypeAlias = str | Key
+Step: TypeAlias = str | PathKey
 Path: TypeAlias = tuple[Any, ...]
 """A `Root`, followed by field names and keys."""
 
 VAGUE_KINDS = ("any", "earlier", "from", "before")
-ANY = Key("any")
-SIZE = Key("size")
+ANY = PathKey("any")
+SIZE = PathKey("size")
 NEW = Root("new", 0)
 
 
@@ -46,22 +46,22 @@ def local(slot: int) -> Root:
     return Root("local", slot)
 
 
-def position_of(slot: int) -> Key:
+def position_of(slot: int) -> PathKey:
     """Return the key of the element that the loop with the variable `slot` has reached."""
-    return Key("expression", "position", frozenset({local(slot)}))
+    return PathKey("expression", "position", frozenset({local(slot)}))
 
 
-def key_of(value: ir.Expr) -> Key:
+def key_of(value: ir.Expr) -> PathKey:
     match value:
         case ir.Convert(_, operand):
             return key_of(operand)
         case ir.Const(_, constant, None):
-            return Key("expression") if constant is None else Key("constant", constant)
+            return PathKey("expression") if constant is None else PathKey("constant", constant)
         case ir.Local(_, slot):
-            return Key("expression", local(slot), frozenset({local(slot)}))
+            return PathKey("expression", local(slot), frozenset({local(slot)}))
         case ir.Variable(_, index, 0):
             variable = Root("variable", index)
-            return Key("expression", variable, frozenset({variable}))
+            return PathKey("expression", variable, frozenset({variable}))
         case ir.Field(_, record, name):
             return _combined(f".{name}", record)
         case ir.Index(_, container, index):
@@ -71,11 +71,11 @@ def key_of(value: ir.Expr) -> Key:
     return ANY
 
 
-def _combined(operator: str, *operands: ir.Expr) -> Key:
+def _combined(operator: str, *operands: ir.Expr) -> PathKey:
     keys = tuple(map(key_of, operands))
     if ANY in keys:
         return ANY
-    return Key("expression", (operator, *keys), frozenset().union(*(key.reads for key in keys)))
+    return PathKey("expression", (operator, *keys), frozenset().union(*(key.reads for key in keys)))
 
 
 def step_into(owner: Type, selector: str | ir.Expr) -> Step:
@@ -83,21 +83,23 @@ def step_into(owner: Type, selector: str | ir.Expr) -> Step:
     if isinstance(selector, str):
         # The same tuple may be a record in one place and a sequence in another.
         is_tuple = isinstance(owner, RecordType) and owner.is_tuple
-        return Key("constant", owner.positions[selector]) if is_tuple else selector  # type: ignore[attr-defined]
+        return PathKey("constant", owner.positions[selector]) if is_tuple else selector  # type: ignore[attr-defined]
     index = selector
     while isinstance(index, ir.Convert):
         index = index.value
     match owner, index:
-        case SeqType(), ir.Choose(_, _, position, otherwise) if key_of(otherwise) == Key("constant", MAX_SEQ_LENGTH):
+        case SeqType(), ir.Choose(_, _, position, otherwise) if key_of(otherwise) == PathKey(
+            "constant", MAX_SEQ_LENGTH
+        ):
             # Unpacking a sequence of the wrong length fails at this index.
             return step_into(owner, position)
     key = key_of(selector)
     index_type = index.type.of if isinstance(index.type, OptionType) else index.type
     may_be_negative = isinstance(owner, SeqType) and getattr(index_type, "lo", -1) < 0
-    return Key("from the end", key, key.reads) if may_be_negative and key != ANY else key
+    return PathKey("from the end", key, key.reads) if may_be_negative and key != ANY else key
 
 
-def excluded_keys(container: ir.Expr) -> list[Key]:
+def excluded_keys(container: ir.Expr) -> list[PathKey]:
     """Return keys that no element of a collection has, as in `set(N) - {n}` and `[k for k in N if k != n]`."""
     match container:
         case ir.Convert(_, operand) | ir.Do(_, (), operand):
@@ -118,15 +120,15 @@ def _unequal_operands(condition: ir.Expr) -> tuple[ir.Expr, ir.Expr] | None:
     return None
 
 
-def slice_keys(value: ir.Slice) -> Key:
+def slice_keys(value: ir.Slice) -> PathKey:
     """Return a key for the positions that a slice may select."""
     kind: Literal["from", "before"] = "before" if value.start is None else "from"
     bound = value.stop if value.start is None else value.start
     position = ANY if bound is None else step_into(value.sequence.type, bound)
-    return Key(kind, position, position.reads) if isinstance(position, Key) and position != ANY else ANY
+    return PathKey(kind, position, position.reads) if isinstance(position, PathKey) and position != ANY else ANY
 
 
-def precedes(one: Key, other: Key) -> bool:
+def precedes(one: PathKey, other: PathKey) -> bool:
     """Return True if every position of one key is certainly lower than every position of the other."""
     lowest = other.value if other.kind == "from" else other
     if one.kind == "before":
@@ -134,20 +136,20 @@ def precedes(one: Key, other: Key) -> bool:
     return other.kind == "from" and _is_lower(one, lowest)
 
 
-def _is_lower(one: Key, other: Key) -> bool:
+def _is_lower(one: PathKey, other: PathKey) -> bool:
     """Compare two single positions. The result is False if either may count from the end."""
     match one, other:
-        case Key("constant", low), Key("constant", high):
+        case PathKey("constant", low), PathKey("constant", high):
             return bool(low < high)
-        case Key("expression"), Key("expression", ("add", base, Key("constant", offset))):
+        case PathKey("expression"), PathKey("expression", ("add", base, PathKey("constant", offset))):
             return bool(base == one and offset > 0)
     return False
 
 
 def is_exact(path: Path) -> bool:
     """Return True if a path denotes a single place."""
-    return not any(isinstance(step, Key) and step.kind in VAGUE_KINDS for step in path)
+    return not any(isinstance(step, PathKey) and step.kind in VAGUE_KINDS for step in path)
 
 
-def map_keys(path: Path, change: Callable[[Key], Key]) -> Path:
-    return tuple(change(step) if isinstance(step, Key) else step for step in path)
+def map_keys(path: Path, change: Callable[[PathKey], PathKey]) -> Path:
+    return tuple(change(step) if isinstance(step, PathKey) else step for step in path)

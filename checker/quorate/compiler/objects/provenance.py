@@ -22,8 +22,8 @@ from quorate.compiler.objects.origins import OriginAnalysis, has_distinct_values
 from quorate.compiler.objects.paths import (
     ANY,
     SIZE,
-    Key,
     Path,
+    PathKey,
     Root,
     excluded_keys,
     key_of,
@@ -173,7 +173,7 @@ class Provenance(OriginAnalysis):
         counters = [position_of(slot)]
         if has_distinct_values(domain):
             counters.append(key_of(ir.Local(domain.type, slot)))
-        earlier = {key: Key("earlier", key, key.reads) for key in counters}
+        earlier = {key: PathKey("earlier", key, key.reads) for key in counters}
         self.tracker.forget_keys(local(slot), lambda key: key if key in earlier.values() else earlier.get(key, ANY))
 
     # -- bindings
@@ -308,9 +308,9 @@ class Provenance(OriginAnalysis):
         return Link(self._source, path[0])
 
 
-def _any_element(slot: int) -> Key:
+def _any_element(slot: int) -> PathKey:
     """Return the key for every element that the loop with the variable `slot` will reach."""
-    return Key("expression", Root("iterator", slot))
+    return PathKey("expression", Root("iterator", slot))
 
 
 def _without_duplicate_test(fold: ir.Fold) -> ir.Fold:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping, MutableMapping
 from typing import Any
 
 from quorate.language.objects.cells import immutable_fields
-from quorate.language.objects.containers import Bag, Dict, FrozenSet, List, Set, TupleList
+from quorate.language.objects.containers import PlainBag, PlainDict, PlainFrozenSet, PlainList, PlainSet, PlainTuple
 from quorate.language.types import (
     UNSET,
     BagType,
@@ -82,9 +82,9 @@ def builder_for(kind: Type, immutable_depth: int | None = None) -> Builder:
         case MapType():
             return MapBuilder(kind, None if immutable_depth is None else immutable_depth - 1)
         case SeqType():
-            return _SeqBuilder(kind, TupleList if immutable_depth == 0 else List)
+            return _SeqBuilder(kind, PlainTuple if immutable_depth == 0 else PlainList)
         case SetType():
-            return _SetBuilder(kind, FrozenSet if immutable_depth == 0 else Set)
+            return _SetBuilder(kind, PlainFrozenSet if immutable_depth == 0 else PlainSet)
         case BagType():
             return _BagBuilder(kind)
     return Builder(kind)
@@ -163,7 +163,7 @@ class _RecordBuilder(_CompoundBuilder):
 
 
 class _SeqBuilder(_CompoundBuilder):
-    def __init__(self, kind: SeqType, cls: type[List]) -> None:
+    def __init__(self, kind: SeqType, cls: type[PlainList]) -> None:
         super().__init__(kind)
         self._elements = builder_for(kind.element)
         self._cls = cls
@@ -173,17 +173,17 @@ class _SeqBuilder(_CompoundBuilder):
 
     def _adopted(self, item: Any, *, is_unshared: bool) -> Any:
         if type(item) is tuple:
-            item = TupleList(item)
+            item = PlainTuple(item)
         elif type(item) is list and is_unshared:
-            item = List(item)
-        if self._elements.has_collections and isinstance(item, List):
+            item = PlainList(item)
+        if self._elements.has_collections and isinstance(item, PlainList):
             for position in range(len(item)):
                 self._elements.adopt(item, position)
         return item
 
 
 class _SetBuilder(_CompoundBuilder):
-    def __init__(self, kind: SetType, cls: type[Set]) -> None:
+    def __init__(self, kind: SetType, cls: type[PlainSet]) -> None:
         super().__init__(kind)
         self._elements = builder_for(kind.element)
         self._cls = cls
@@ -194,8 +194,8 @@ class _SetBuilder(_CompoundBuilder):
 
     def _adopted(self, item: Any, *, is_unshared: bool) -> Any:
         if type(item) is frozenset:
-            return FrozenSet.of(self._elements, item)
-        return Set.of(self._elements, item) if type(item) is set and is_unshared else item
+            return PlainFrozenSet.of(self._elements, item)
+        return PlainSet.of(self._elements, item) if type(item) is set and is_unshared else item
 
 
 class _BagBuilder(_CompoundBuilder):
@@ -204,11 +204,11 @@ class _BagBuilder(_CompoundBuilder):
         self._elements = builder_for(kind.element)
 
     def _build(self, value: Any) -> Any:
-        return Bag(self._elements, value._items)
+        return PlainBag(self._elements, value._items)
 
     def _adopted(self, item: Any, *, is_unshared: bool) -> Any:
         is_replaceable = isinstance(item, tuple) or (isinstance(item, list) and is_unshared)
-        return Bag(self._elements, item) if is_replaceable and not isinstance(item, Bag) else item
+        return PlainBag(self._elements, item) if is_replaceable and not isinstance(item, PlainBag) else item
 
 
 class MapBuilder(_CompoundBuilder):
@@ -228,16 +228,16 @@ class MapBuilder(_CompoundBuilder):
             # Python cannot hash such a key.
             return Entries(self, value)
         entries = map(self.entry.build, value._items) if self.entry.has_objects else value._items
-        return Dict(zip(self._keys, entries, strict=True))
+        return PlainDict(zip(self._keys, entries, strict=True))
 
     def _adopted(self, item: Any, *, is_unshared: bool) -> Any:
         is_total = type(item) is dict and not self.kind.key_type.is_mutable and item.keys() == set(self._keys)
         if is_total and is_unshared:
-            item = Dict((key, item.pop(key)) for key in self._keys)
+            item = PlainDict((key, item.pop(key)) for key in self._keys)
         elif is_total and list(item) != self._keys:
             # A map iterates in the order of its keys.
             item.update([(key, item.pop(key)) for key in self._keys])
-        if self.entry.has_collections and type(item) is Dict:
+        if self.entry.has_collections and type(item) is PlainDict:
             for key in item:
                 self.entry.adopt(item, key)
         return item
@@ -320,7 +320,7 @@ class Entries(MutableMapping[Any, Any]):
         return self
 
     def copy(self) -> Any:
-        return Dict(self.items())
+        return PlainDict(self.items())
 
     __copy__ = copy
 

@@ -16,7 +16,7 @@ from typing import Any, Protocol, Self
 from quorate.language.types import ModelFault, Type, to_hashable, untyped_sort_key
 
 
-class Elements(Protocol):
+class ElementBuilder(Protocol):
     """The conversion of the elements of a set or a bag."""
 
     kind: Type
@@ -25,7 +25,7 @@ class Elements(Protocol):
     def build(self, value: Any) -> Any: ...
 
 
-class List(list[Any]):
+class PlainList(list[Any]):
     """A `Seq`."""
 
     __slots__ = ()
@@ -58,17 +58,17 @@ class List(list[Any]):
     __ge__ = functools.partialmethod(_compare, test=operator.ge)
 
 
-class TupleList(List):
+class PlainTuple(PlainList):
     """A `Seq` that is declared or assigned as a tuple, so that `+=` with another tuple leaves it unchanged."""
 
     __slots__ = ()
     python_type = tuple
 
     def __iadd__(self, other: Any) -> Self:
-        return self + other if isinstance(other, tuple | TupleList) else super().__iadd__(other)
+        return self + other if isinstance(other, tuple | PlainTuple) else super().__iadd__(other)
 
 
-def _member(elements: Elements, item: Any) -> Any:
+def _member(elements: ElementBuilder, item: Any) -> Any:
     """Return the form in which a set or a bag holds an item. Python cannot hash a mutable one, so that is a copy."""
     if not elements.has_objects:
         return item
@@ -79,7 +79,7 @@ def _member(elements: Elements, item: Any) -> Any:
     return value if elements.kind.is_mutable else elements.build(value)
 
 
-def _in_order(elements: Elements, members: Iterable[Any]) -> list[Any]:
+def _in_order(elements: ElementBuilder, members: Iterable[Any]) -> list[Any]:
     """Return the items of a set or a bag in the order of their type."""
     kind = elements.kind
     members = list(members)
@@ -91,18 +91,18 @@ def _in_order(elements: Elements, members: Iterable[Any]) -> list[Any]:
     return list(map(elements.build, values)) if elements.has_objects else values
 
 
-class Set(set[Any]):
+class PlainSet(set[Any]):
     """A `Set`."""
 
     __slots__ = ("_elements",)
     python_type: type = set
 
-    def __init__(self, elements: Elements, members: Iterable[Any]) -> None:
+    def __init__(self, elements: ElementBuilder, members: Iterable[Any]) -> None:
         super().__init__(members)
         self._elements = elements
 
     @classmethod
-    def of(cls, elements: Elements, items: Iterable[Any]) -> Self:
+    def of(cls, elements: ElementBuilder, items: Iterable[Any]) -> Self:
         return cls(elements, (_member(elements, item) for item in items) if elements.has_objects else items)
 
     def __hash__(self) -> int:  # type: ignore[override]
@@ -132,8 +132,8 @@ class Set(set[Any]):
         self.discard(first)
         return first
 
-    def copy(self) -> Set:
-        return Set(self._elements, self)
+    def copy(self) -> PlainSet:
+        return PlainSet(self._elements, self)
 
     def __copy__(self) -> Self:
         return type(self)(self._elements, self)
@@ -146,13 +146,13 @@ class Set(set[Any]):
 
 
 def _set_method(name: str) -> Callable[..., Any]:
-    """Wrap a method of `set` so that it accepts unhashable elements, and returns a `Set` in place of a new set."""
+    """Wrap a method of `set` so that it accepts unhashable elements, and returns a `PlainSet` for a new set."""
     method = getattr(set, name)
     is_operator = name.startswith("__")
 
-    def call(self: Set, *others: Any) -> Any:
+    def call(self: PlainSet, *others: Any) -> Any:
         if self._elements.has_objects and (not is_operator or isinstance(others[0], set | frozenset)):
-            others = tuple(Set.of(self._elements, other) for other in others)
+            others = tuple(PlainSet.of(self._elements, other) for other in others)
         result = method(self, *others)
         return type(self)(self._elements, result) if type(result) is set else result
 
@@ -165,18 +165,18 @@ for _name in (
     *("union", "intersection", "difference", "symmetric_difference", "issubset", "issuperset", "isdisjoint"),
     *("update", "intersection_update", "difference_update", "symmetric_difference_update"),
 ):
-    setattr(Set, _name, _set_method(_name))
+    setattr(PlainSet, _name, _set_method(_name))
 
 
-class FrozenSet(Set):
+class PlainFrozenSet(PlainSet):
     """A `Set` that is declared or assigned as a frozenset, so that `|=` leaves it unchanged."""
 
     __slots__ = ()
     python_type = frozenset
-    __ior__ = Set.__or__  # type: ignore[assignment]
-    __iand__ = Set.__and__  # type: ignore[assignment]
-    __isub__ = Set.__sub__  # type: ignore[assignment]
-    __ixor__ = Set.__xor__  # type: ignore[assignment]
+    __ior__ = PlainSet.__or__  # type: ignore[assignment]
+    __iand__ = PlainSet.__and__  # type: ignore[assignment]
+    __isub__ = PlainSet.__sub__  # type: ignore[assignment]
+    __ixor__ = PlainSet.__xor__  # type: ignore[assignment]
 
 
 def checking_size(original: Any, items: Iterable[Any]) -> Iterator[Any]:
@@ -188,13 +188,13 @@ def checking_size(original: Any, items: Iterable[Any]) -> Iterator[Any]:
             raise RuntimeError("Set changed size during iteration")
 
 
-class Bag(list[Any]):
+class PlainBag(list[Any]):
     """A `Bag`, as a sorted list. Python has no such class, and a loop over this one sees the elements at its start."""
 
     __slots__ = ("_elements",)
     python_type: type = list
 
-    def __init__(self, elements: Elements, items: Iterable[Any]) -> None:
+    def __init__(self, elements: ElementBuilder, items: Iterable[Any]) -> None:
         super().__init__(_member(elements, item) for item in _in_order(elements, items))
         self._elements = elements
 
@@ -223,14 +223,14 @@ class Bag(list[Any]):
             raise KeyError(f"{item!r} is not in the bag")
         self.discard(item)
 
-    def __copy__(self) -> Bag:
-        return Bag(self._elements, self)
+    def __copy__(self) -> PlainBag:
+        return PlainBag(self._elements, self)
 
-    def __deepcopy__(self, memo: Any) -> Bag:
+    def __deepcopy__(self, memo: Any) -> PlainBag:
         return copy.copy(self)
 
 
-class Dict(dict[Any, Any]):
+class PlainDict(dict[Any, Any]):
     """A `Map`."""
 
     __slots__ = ()

@@ -29,7 +29,7 @@ Holder = tuple[int | None, str]
 """A local, as the depth of its frame and its name, or None and the name of a state variable."""
 
 
-class _Event(NamedTuple):
+class _LineEvent(NamedTuple):
     """The start of a line. `contents` has the comparable value of each holder, and `objects` the locals themselves."""
 
     path: str
@@ -63,7 +63,7 @@ def find_missed_write(on_objects: Run, on_values: Run) -> MissedWrite | None:
     return _for_store(events, missed_in)
 
 
-def _for_local(events: list[_Event], local: Holder) -> MissedWrite | None:
+def _for_local(events: list[_LineEvent], local: Holder) -> MissedWrite | None:
     """Describe a local that differs after the last line but one."""
     item = events[-1].objects[local]
     binding = max((n for n, event in enumerate(events) if event.objects.get(local, events) is not item), default=0)
@@ -75,13 +75,13 @@ def _for_local(events: list[_Event], local: Holder) -> MissedWrite | None:
     return MissedWrite("local", local[1], _span(events[binding]), _span(events[-2]), _copier(item))
 
 
-def _for_loop(events: list[_Event]) -> MissedWrite:
+def _for_loop(events: list[_LineEvent]) -> MissedWrite:
     """Describe a loop whose header is the last line but one, and which sees the latest write."""
     header = events[-2]
     return MissedWrite("loop", "", _span(header), _span(next(_writes(events[:-1]), header)), "list({})")
 
 
-def _for_store(events: list[_Event], missed_in: Mapping[Holder, int]) -> MissedWrite | None:
+def _for_store(events: list[_LineEvent], missed_in: Mapping[Holder, int]) -> MissedWrite | None:
     """Describe the first variable that has missed a write to a collection or record with a second name."""
     for holder, number in sorted(missed_in.items(), key=lambda pair: pair[1]):
         if holder[0] is None and (shared := events[number + 1].shared.get(holder[1])) is not None:
@@ -100,15 +100,15 @@ def _copier(item: Any) -> str:
     return "set({})" if isinstance(item, set) else "list({})" if isinstance(item, list) else "dict({})"
 
 
-def _writes(events: list[_Event]) -> Iterator[_Event]:
+def _writes(events: list[_LineEvent]) -> Iterator[_LineEvent]:
     """Yield the lines that change the state, latest first."""
     for before, after in reversed(list(pairwise(events))):
         if any(before.contents.get(holder) != value for holder, value in after.contents.items() if holder[0] is None):
             yield before
 
 
-def _trace(view: Any, run: Callable[[], Any]) -> list[_Event]:
-    events: list[_Event] = []
+def _trace(view: Any, run: Callable[[], Any]) -> list[_LineEvent]:
+    events: list[_LineEvent] = []
     frames: list[FrameType] = []
 
     def on_event(frame: FrameType, event: str, _: Any) -> Any:
@@ -135,7 +135,7 @@ def _trace(view: Any, run: Callable[[], Any]) -> list[_Event]:
     return events
 
 
-def _event(view: Any, frames: list[FrameType]) -> _Event:
+def _event(view: Any, frames: list[FrameType]) -> _LineEvent:
     objects: dict[Holder, Any] = {
         (depth, name): item for depth, frame in enumerate(frames) for name, item in frame.f_locals.items()
     }
@@ -149,7 +149,7 @@ def _event(view: Any, frames: list[FrameType]) -> _Event:
         with suppress(Exception):
             contents[holder] = untyped_sort_key(item)
     shared = _shared_parts(built, objects.values())
-    return _Event(frames[-1].f_code.co_filename, frames[-1].f_lineno, len(frames) - 1, contents, objects, shared)
+    return _LineEvent(frames[-1].f_code.co_filename, frames[-1].f_lineno, len(frames) - 1, contents, objects, shared)
 
 
 def _shared_parts(variables: Mapping[str, Any], local_objects: Iterable[Any]) -> dict[str, Any]:
@@ -159,7 +159,7 @@ def _shared_parts(variables: Mapping[str, Any], local_objects: Iterable[Any]) ->
     return {str(name): item for name, item in parts if names[id(item)] > 1 and isinstance(item, _OBJECT_TYPES)}
 
 
-def _nodes_in_line(event: _Event, kind: type[ast.AST]) -> list[Any]:
+def _nodes_in_line(event: _LineEvent, kind: type[ast.AST]) -> list[Any]:
     try:
         tree = parse_file(event.path).tree
     except (OSError, SyntaxError):
@@ -167,11 +167,11 @@ def _nodes_in_line(event: _Event, kind: type[ast.AST]) -> list[Any]:
     return [node for node in ast.walk(tree) if isinstance(node, kind) and getattr(node, "lineno", 0) == event.line]
 
 
-def _names_in_line(event: _Event) -> set[str]:
+def _names_in_line(event: _LineEvent) -> set[str]:
     return {node.id for node in _nodes_in_line(event, ast.Name) if isinstance(node.ctx, ast.Load)}
 
 
-def _span(event: _Event) -> Span:
+def _span(event: _LineEvent) -> Span:
     """Return the span of the statement in a line, or of its header."""
     for node in _nodes_in_line(event, ast.stmt):
         return node_span(getattr(node, "iter", None) or getattr(node, "test", node), event.path)

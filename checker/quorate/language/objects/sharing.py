@@ -7,7 +7,7 @@ from typing import Any
 
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.cells import Cell
-from quorate.language.objects.containers import Bag, FrozenSet
+from quorate.language.objects.containers import PlainBag, PlainFrozenSet
 from quorate.language.types import ModelFault
 from quorate.language.types.python_classes import field_names, fields_of, is_data_object
 from quorate.language.types.record_objects import RecordObject
@@ -33,7 +33,7 @@ def shared_cells(variables: Mapping[str, Any]) -> Iterator[tuple[Cell, Cell]]:
             for name in sorted(getattr(item, "__dict__", {}).keys() - field_names(type(item))):
                 raise ModelFault("range", f"{type(item).__name__} has no field {name!r}")
         first = first_cells.setdefault(id(item), cell)
-        if first is not cell and not isinstance(item, frozenset | FrozenSet):
+        if first is not cell and not isinstance(item, frozenset | PlainFrozenSet):
             yield first, cell
 
 
@@ -41,7 +41,7 @@ def _parts(item: Any) -> list[tuple[str | None, Any]] | None:
     """Return the steps to the parts of an object, with those parts. Return None for a scalar."""
     if item is None or isinstance(item, int):
         return None
-    if isinstance(item, set | frozenset | Bag):
+    if isinstance(item, set | frozenset | PlainBag):
         return []
     if isinstance(item, RecordObject):
         return list(vars(item).items())

@@ -55,7 +55,7 @@ class ObjectStep:
         if builder is None:
             kind = self._base.meta.variables.get(name)
             if isinstance(kind, NetworkType):
-                return _Network(kind, lambda: self._base.read(view, declared))
+                return _PlainNetwork(kind, lambda: self._base.read(view, declared))
             value = self._base.read(view, declared)
             return object_type(value) if kind is None and isinstance(value, Type) else value
         if name not in self.objects:
@@ -115,7 +115,7 @@ class ObjectStep:
         return changed
 
 
-class _Network:
+class _PlainNetwork:
     """A network during a step. Sending and reading copy a message, as a real network does."""
 
     def __init__(self, kind: NetworkType, read: Callable[[], Any]) -> None:
@@ -154,14 +154,14 @@ class _Network:
         return len(self._read())
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, _Network) and bool(self._read() == other._read())
+        return isinstance(other, _PlainNetwork) and bool(self._read() == other._read())
 
     def __hash__(self) -> int:
         return hash(self._read())
 
-    def __deepcopy__(self, memo: Any) -> _Network:
+    def __deepcopy__(self, memo: Any) -> _PlainNetwork:
         snapshot = copy.deepcopy(self._read())
-        return _Network(self._kind, lambda: snapshot)
+        return _PlainNetwork(self._kind, lambda: snapshot)
 
     def __repr__(self) -> str:
         return repr(self._read())
