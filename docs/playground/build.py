@@ -60,7 +60,7 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
     packages = [*map(_folder, (*OWN, *NEEDED)), HERE / "numpy"]
     sources = {folder: list(_files(folder)) for folder in packages} | {_folder("rich"): _measuring()}
     checker = _folder("quorate")
-    provers = [file for name in WITH_Z3 for file in _files(checker / name)]
+    provers = [file for file in sources[checker] if _needs_z3(file, checker)]
     sources[checker] = [file for file in sources[checker] if file not in provers]
     _archive(site / "quorate.tgz", sources)
     _archive(site / "z3.tgz", {compiled / "z3": _files(compiled / "z3"), checker: provers})
@@ -71,6 +71,11 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
     (site / "models").mkdir()
     for name in STARTERS:
         (site / "models" / f"{name}.py").write_bytes(read_starter(name))
+
+
+def _needs_z3(file: Path, checker: Path) -> bool:
+    is_prover = any(file.is_relative_to(checker / name) for name in WITH_Z3)
+    return is_prover or b"import z3" in file.read_bytes().splitlines()
 
 
 def _archive(path: Path, packages: Mapping[Path, Iterable[Path]]) -> None:
@@ -84,8 +89,8 @@ def _archive(path: Path, packages: Mapping[Path, Iterable[Path]]) -> None:
 
 
 def _anonymous(entry: tarfile.TarInfo) -> tarfile.TarInfo:
-    """Return an archive entry without the owner of the file."""
-    return entry.replace(uid=0, gid=0, uname="", gname="", deep=False)
+    """Return an archive entry without the owner and the time of the file. A precise time needs an extra header."""
+    return entry.replace(uid=0, gid=0, uname="", gname="", mtime=0, deep=False)
 
 
 def _measuring() -> list[Path]:
