@@ -43,7 +43,7 @@ def with_recheck(
             result,
             counted,
             RecheckBudget(units, deadline),
-            search=None if search is None else _FinishedSearch(build, search),
+            search=None if search is None else _KernelView(build, search),
             warned=warned,
             find_lasso=lambda prop: _lasso_on_objects(build, prop, options),
         )
@@ -69,7 +69,7 @@ def _lasso_on_objects(build: ModelBuild, prop: Property, options: SearchOptions)
     return None if trace is None else replace(trace, only_in="python")
 
 
-class _FinishedSearch:
+class _KernelView:
     """The states and the machine code of a search, as `recheck.sampling.SearchView` describes them."""
 
     def __init__(self, build: ModelBuild, search: ExploredSpace) -> None:
