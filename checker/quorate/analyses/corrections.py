@@ -15,6 +15,7 @@ from quorate.data.errors import LoadError, join_names
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model
 from quorate.language.networks import DuplicatingNetworkType
+from quorate.language.node_declarations import Node
 from quorate.language.timers import Timer
 from quorate.language.types.base import Type
 from quorate.language.types.sets import SetType
@@ -91,6 +92,12 @@ def _duplicates_in_order(model: Model) -> bool:
     return any(isinstance(kind, DuplicatingNetworkType) for kind in model._meta.variables.values())
 
 
+def _has_merged_node_types(model: Model) -> bool:
+    """Return True if version 1.3.0 took two module-level node types for one, because they have the same size."""
+    unnamed = [declared for declared in model._declarations(Node).values() if declared.keeps_default_names]
+    return not all(getattr(model._resolver.type(declared), "is_stored_unnamed", True) for declared in unnamed)
+
+
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
@@ -98,6 +105,7 @@ CORRECTIONS = (
     Correction("bases", "1.0.0", "inheritance from several bases", _inherits_several_lists, forces_restart=False),
     Correction("init-sets", "1.1.0", "the sets that @init lists", _init_lists_bounded_sets, forces_restart=True),
     Correction("fifo-duplicates", "1.3.0", "duplicates in FIFO networks", _duplicates_in_order, forces_restart=True),
+    Correction("node-types", "1.3.0", "node types of equal size", _has_merged_node_types, forces_restart=True),
 )
 
 

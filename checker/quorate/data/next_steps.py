@@ -8,6 +8,9 @@ from dataclasses import dataclass
 from quorate.data.results import FoundLemma
 from quorate.data.trace import Data, Trace
 
+ASSUMPTION_NAME = "valid_values"
+"""The attribute name of a suggested `Assume`."""
+
 
 @dataclass(frozen=True)
 class MissingLemma:
@@ -34,8 +37,8 @@ class MissingLemma:
 class FalseElsewhere:
     """A property that no search violates at the model's parameter values, but one does at these other `values`.
 
-    `assumption` is the source of an `Assume` that excludes every violating instance that was found. Searches of
-    `confirmations` other instances that satisfy it found no violation.
+    `assumption` is the source of an `Assume` under which a proof for all values succeeded. Searches of `confirmations`
+    other instances that satisfy it found no violation either.
     """
 
     property: str

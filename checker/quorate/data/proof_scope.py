@@ -1,8 +1,9 @@
-"""The scope of a proof: the parameter values that it covers."""
+"""The scope of a verdict: the parameter values that it covers, and the limits that stayed fixed."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import Any, Literal
 
 
 @dataclass(frozen=True)
@@ -29,8 +30,22 @@ class ParameterRange:
 
 
 @dataclass(frozen=True)
+class ScopeLimit:
+    """A named constant, the size of a node type, an integer range as (lo, hi), or the capacity of a collection.
+
+    The value is computed from `parameters`. If it `is_implied`, their values tell a reader the limit.
+    """
+
+    kind: Literal["constant", "nodes", "range", "capacity"]
+    name: str
+    value: Any
+    parameters: tuple[str, ...] = ()
+    is_implied: bool = False
+
+
+@dataclass(frozen=True)
 class ProofScope:
-    """The instances of a model that a proof covers.
+    """The instances of a model that a proof or a search covers.
 
     Each `free` parameter has a range, and every other integer parameter has its `fixed` value. `conditions` are further
     inequalities on the free parameters, which the model's declarations need or which it states with `Assume`.
@@ -41,6 +56,13 @@ class ProofScope:
     conditions: tuple[str, ...] = ()
     capped: tuple[str, ...] = field(default=(), compare=False, repr=False)
     """The free parameters that are limited by more than lower bounds and relations to other free parameters."""
+    limits: tuple[ScopeLimit, ...] = field(default=(), compare=False, repr=False)
+    """The limits that do not depend on a free parameter."""
+
+    @property
+    def fixed_nodes(self) -> tuple[ScopeLimit, ...]:
+        """The node types that have only one size."""
+        return tuple(limit for limit in self.limits if limit.kind == "nodes")
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -58,5 +80,6 @@ class ProofScope:
 
     @property
     def is_any_size(self) -> bool:
-        """True if the proof covers all values of every integer parameter, and one of these is a number of nodes."""
-        return any(entry.is_node_count for entry in self.free) and not self.fixed and not self.is_restricted
+        """True if the proof covers all values of every integer parameter, and all sizes of every node type."""
+        is_limited = self.fixed or self.fixed_nodes or self.is_restricted
+        return any(entry.is_node_count for entry in self.free) and not is_limited

@@ -8,9 +8,11 @@ from collections.abc import Iterator, KeysView, ValuesView
 from dataclasses import dataclass
 from typing import Any
 
+from quorate.data.node_names import label_of
 from quorate.language.aliases import EXPRESSION_FILENAME, aliased_type
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model
+from quorate.language.params import Expression
 from quorate.language.runtime_errors import fault_from_exception
 from quorate.language.types import Compound, Type
 from quorate.language.types.python_classes import fields_of, is_data_object
@@ -85,6 +87,8 @@ def show_value(value: Any) -> str:
         return value.name
     if isinstance(value, Compound):
         return repr(value)
+    if isinstance(value, Expression):
+        return str(value)
     if isinstance(value, Type):
         return value.describe()
     if isinstance(value, set | frozenset):
@@ -96,4 +100,4 @@ def show_value(value: Any) -> str:
         return "{" + ", ".join(f"{show_value(key)}: {show_value(item)}" for key, item in value.items()) + "}"
     if isinstance(value, list | tuple | KeysView | ValuesView):
         return "[" + ", ".join(map(show_value, value)) + "]"
-    return repr(value)
+    return label_of(repr(value))

@@ -5,13 +5,15 @@ Models need not declare their participants: `node_roles.py` infers them.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
+from quorate.data.node_names import node_name
 from quorate.data.property_kinds import TraceKind
-from quorate.data.trace import RECIPIENT_FIELDS, Fault, StepData, Trace, UnhandledMessage
+from quorate.data.trace import RECIPIENT_FIELDS, Fault, StatePath, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
 from quorate.execution.bound_counters import bound_counters
 from quorate.execution.divergence.compare import with_divergence_from_base
@@ -34,7 +36,7 @@ from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.timers import is_generated_tick
-from quorate.language.types import MapType, NetworkType, NodeValue, loss_actions, node_types
+from quorate.language.types import MapType, NetworkType, NodeType, NodeValue, loss_actions, node_types
 
 
 class Participants:
@@ -52,8 +54,7 @@ class Participants:
         # These steps belong to the node that runs the process.
         processes = [process for process in model._declared.values() if isinstance(process, Process)]
         self._process_steps = {step for process in processes if process.arguments for step in process.steps}
-        names = [kind.label(index) for kind in self._types for index in range(kind.n)]
-        self._ambiguous_types = [kind for kind in self._types if any(names.count(repr(n)) > 1 for n in kind.values())]
+        self._ambiguous_types = {spell: _types_with_namesakes(self._types, spell) for spell in (repr, str)}
         self.lanes = tuple(self._node_name(value) for kind in self._types for value in kind.values())
 
     def step_data(self, step: Transition, *, is_guess: bool = False) -> StepData:
@@ -106,7 +107,13 @@ class Participants:
         if loop is not None or kind == "deadlock":
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
         trace = with_explanation(trace, reason, self._model, run.states)
-        return with_divergence_from_base(with_property_info(trace, self._model), self._model)
+        trace = with_divergence_from_base(with_property_info(trace, self._model), self._model)
+        return replace(trace, decided_by=tuple(map(self._in_data_form, trace.decided_by)))
+
+    def _in_data_form(self, path: StatePath) -> StatePath:
+        """Replace the labels of nodes in a path by their names, under which a trace's states have them."""
+        names = {str(node): repr(node) for kind in node_types(self._model._meta.types.values()) for node in kind}
+        return (path[0], *(names.get(key, key) for key in path[1:]))
 
     @cached_property
     def _bound_counters(self) -> tuple[str, ...]:
@@ -167,7 +174,12 @@ class Participants:
 
     def _node_name(self, value: NodeValue) -> str:
         """Return a node's name, prefixed with its type if the nodes of another type have the same names."""
-        return f"{value._type.describe()} {value!r}" if value._type in self._ambiguous_types else repr(value)
+        kind = value._type
+        name, label = (
+            f"{kind.describe()} {spell(value)}" if kind in ambiguous else str(spell(value))
+            for spell, ambiguous in self._ambiguous_types.items()
+        )
+        return node_name(name, label)
 
     def _sole_party(self, step: Transition) -> str | None:
         """Return the model's only `Party`, if any, as the owner of a step with no node, except a fault or timer
@@ -199,3 +211,8 @@ class Participants:
         return (
             "loss" if name in loss_actions(self._model._meta.variables) else type(self._model).fault_actions.get(name)
         )
+
+
+def _types_with_namesakes(kinds: Sequence[NodeType], spell: Callable[[NodeValue], str]) -> list[NodeType]:
+    uses = Counter(spell(node) for kind in kinds for node in kind.values())
+    return [kind for kind in kinds if any(uses[spell(node)] > 1 for node in kind.values())]

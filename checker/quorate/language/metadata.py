@@ -14,11 +14,12 @@ from quorate.language.declarations import Declaration, Resolver
 from quorate.language.late_messages import LateBound
 from quorate.language.lemma_uses import check_uses, inherited_properties
 from quorate.language.overrides import rebind_property
-from quorate.language.params import Constant, NodeCount, Param, constant_to_data
+from quorate.language.params import Constant, FixedNodeCount, NodeCount, Param, constant_to_data
 from quorate.language.properties.base import Property
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.properties.probabilistic import MdpQuery
 from quorate.language.reserved_names import error_at
+from quorate.language.source.constants import shared_constant
 from quorate.language.types import Type, version_types
 
 
@@ -39,8 +40,21 @@ class ClassMetadata:
 
     def node_counts(self) -> dict[str, NodeCount]:
         """Return the implicit parameters that set the number of nodes, one for each literal such as `Node(3)`."""
-        sizes = {name: getattr(declared, "n", None) for name, declared in self.cls._declarations(Declaration).items()}
-        return {name: count for name, count in sizes.items() if isinstance(count, NodeCount)}
+        return {name: count for name, count in self.literal_counts().items() if not isinstance(count, FixedNodeCount)}
+
+    def literal_counts(self) -> dict[str, NodeCount]:
+        """Return the size of each node type that no `Param` sets, including those that cannot be changed."""
+        counts = {}
+        for name, declared in self.cls._declarations(Declaration).items():
+            if isinstance(count := getattr(declared, "n", None), NodeCount):
+                # With `Node(N)` beside `N // 2`, another size would leave the quorum as it is.
+                constant = shared_constant(self.cls, declared)
+                counts[name] = count if constant is None else FixedNodeCount(count, constant)
+        return counts
+
+    def settable_parameters(self) -> dict[str, Param]:
+        """Return everything that `-p` can name. A fixed node count accepts only its own value."""
+        return {**self.literal_counts(), **self.parameters()}
 
     def model_properties(self) -> tuple[Property, ...]:
         """Return the properties declared in the class body, followed by those listed in `properties`.

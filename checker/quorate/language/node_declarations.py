@@ -9,7 +9,7 @@ from quorate.data.errors import DeclarationError, ParameterError
 from quorate.language.aliases import type_in_running_model
 from quorate.language.declarations import Declaration, Resolver
 from quorate.language.params import Expression, NodeCount
-from quorate.language.types import NodeType, Type
+from quorate.language.types import NodeType, Type, node_types
 
 
 class Node(Declaration):
@@ -21,6 +21,9 @@ class Node(Declaration):
     Diagrams give a lane to the nodes that act, and none to data such as keys. `data=True` or `data=False` overrides
     that inference, and has no effect on the search.
     """
+
+    keeps_default_names = False
+    """True for a module-level type that had no name up to version 1.3: see `quorate.data.node_names`."""
 
     def __init__(
         self, n: int | Expression, *, symmetric: bool = True, prefix: str | None = None, data: bool | None = None
@@ -37,6 +40,10 @@ class Node(Declaration):
 
     def __set_name__(self, owner: type, name: str) -> None:
         super().__set_name__(owner, name)
+        self.keeps_default_names = False
+        self._name_count(name)
+
+    def _name_count(self, name: str) -> None:
         if isinstance(self.n, int):
             self.n = NodeCount(self.n, name)
 
@@ -44,7 +51,17 @@ class Node(Declaration):
         n = resolver.resolve_int(self.n, "the size of a Node type")
         if not 1 <= n <= resolver.max_nodes:
             raise ParameterError(f"{self.name or 'a Node type'} has {n} nodes: it must be 1..{resolver.max_nodes}")
-        return NodeType(n, symmetric=self.symmetric, prefix=self.prefix or (self.name or "n")[0].lower())
+        kind = NodeType(n, symmetric=self.symmetric, prefix=self.prefix or (self.name or "n")[0].lower())
+        return self._with_stored_names(kind, "n", resolver)
+
+    def _with_stored_names(self, kind: NodeType, default_prefix: str, resolver: Resolver) -> NodeType:
+        """Give a type the names that traces, baselines and stored searches have for it."""
+        if self.keeps_default_names:
+            kind.prefix = self.prefix or default_prefix
+            # Unnamed types of one size were the same type. Only the first keeps that identity.
+            unnamed = [other for other in node_types(resolver.resolved_types()) if other.is_stored_unnamed]
+            kind.is_stored_unnamed = all((other.n, other.symmetric) != (kind.n, kind.symmetric) for other in unnamed)
+        return kind
 
     def __getitem__(self, index: Any) -> Any:
         """Return a node. In a class body, which does not know the size, that is a constant for `init=`."""
@@ -71,16 +88,16 @@ class Party(Node):
     def __init__(self, *, called: str | None = None) -> None:
         super().__init__(1, symmetric=False, prefix=called)
 
-    def __set_name__(self, owner: type, name: str) -> None:
-        # Skip `Node.__set_name__`, which would make the node count a parameter.
-        Declaration.__set_name__(self, owner, name)
+    def _name_count(self, name: str) -> None:
+        """Do nothing, because the size of a party is no parameter."""
 
     def __get__(self, instance: Any, owner: type | None = None) -> Any:
         value = super().__get__(instance, owner)
         return value.unrank(0) if isinstance(value, NodeType) else value
 
     def resolve(self, resolver: Resolver) -> Type:
-        return NodeType(1, symmetric=False, prefix=self.prefix or self.name or "party", is_party=True)
+        kind = NodeType(1, symmetric=False, prefix=self.prefix or self.name or "party", is_party=True)
+        return self._with_stored_names(kind, "party", resolver)
 
 
 @dataclass(frozen=True)

@@ -1,13 +1,18 @@
-"""Wording for the parameter values that a proof covers."""
+"""Wording for the scope of a verdict: the parameter values that a proof covers, and the limits that stayed fixed."""
 
 from __future__ import annotations
 
 import re
+import textwrap
+from collections.abc import Sequence
 
 from quorate.data.errors import join_names
-from quorate.data.nouns import is_plural, plural_node_noun
-from quorate.data.proof_scope import ParameterRange, ProofScope
+from quorate.data.nouns import is_plural, node_noun, plural_node_noun, pluralize
+from quorate.data.proof_scope import ParameterRange, ProofScope, ScopeLimit
+from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable
+
+MAX_LINES = 2
 
 
 def format_scope(scope: ProofScope) -> str:
@@ -26,8 +31,45 @@ def format_scope(scope: ProofScope) -> str:
 
 def format_full_scope(scope: ProofScope) -> str:
     """Describe a proof's free and fixed parameters, as in "for any rounds with servers=3"."""
-    fixed = join_names([f"{printable(name)}={value}" for name, value in scope.fixed])
+    nodes = {limit.name: limit for limit in scope.fixed_nodes if not limit.is_implied}
+    values = [f"{printable(name)}={value}" for name, value in scope.fixed if name not in nodes]
+    fixed = join_names([*values, *map(format_limit, nodes.values())])
     return f"{format_scope(scope)} with {fixed}" if scope.free and fixed else format_scope(scope)
+
+
+def format_limit(limit: ScopeLimit) -> str:
+    """Format a limit as `MAX_TERM=2`, `3 servers`, `term in 0..2` or `len(log) <= 3`."""
+    name = printable(limit.name)
+    match limit.kind:
+        case "constant":
+            return f"{name}={printable(str(limit.value))}"
+        case "nodes":
+            return pluralize(limit.value, node_noun(name), plural_node_noun(name)) if name else f"Node({limit.value})"
+        case "range":
+            return f"{name} in {limit.value[0]}..{limit.value[1]}"
+        case "capacity":
+            return f"len({name}) <= {limit.value}"
+
+
+def format_limits(limits: Sequence[ScopeLimit], width: int | None = None, title: str = "Fixed") -> str:
+    """Return a line that lists the limits, or "" if there are none.
+
+    With a `width`, it omits those that the parameters imply, and is cut to wrap into at most two lines.
+    """
+    shown = [limit for limit in limits if width is None or not limit.is_implied]
+    count = len(shown)
+    while True:
+        rest = [f"{count - len(shown)} more (see -v)"] if len(shown) < count else []
+        line = f"{title}: {', '.join([*map(format_limit, shown), *rest])}"
+        if width is None or not shown or len(textwrap.wrap(line, width, subsequent_indent="  ")) <= MAX_LINES:
+            return line if count else ""
+        # The numbers of nodes are the last to go.
+        shown.remove(next((limit for limit in reversed(shown) if limit.kind != "nodes"), shown[-1]))
+
+
+def write_limits(page: TextPage, limits: Sequence[ScopeLimit], *, verbose: bool = False) -> None:
+    if line := format_limits(limits, None if verbose else page.width - 2):
+        page.line(line, indent=2, hang=2)
 
 
 def _format_node_range(entry: ParameterRange) -> str:

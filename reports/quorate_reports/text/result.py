@@ -20,6 +20,7 @@ from quorate.data.results import CheckResult, PropertyResult, Walks, action_labe
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
 from quorate_reports.text.console import BOLD, DIM, TextPage
+from quorate_reports.text.proof_scope import write_limits
 from quorate_reports.text.properties import REACHABILITY_KINDS, group_properties, write_property_groups
 from quorate_reports.text.scope import format_statistics, reduction_lines, scope_lines
 from quorate_reports.text.step_labels import with_step_labels
@@ -105,6 +106,7 @@ def write_bmc_report(
     if quiet:
         write_warnings(page, result.python_warnings)
         return
+    write_limits(page, result.scope.limits)
     for remark in remarks:
         page.line(remark, indent=2, hang=2)
     for trace in counterexamples(result):
@@ -242,6 +244,9 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
     if not _nothing_was_checked(result):
         if result.parameters:
             page.line(format_setup(result.parameters, result.failing), indent=2)
+        # The details of `-v` list all limits.
+        if not verbose:
+            write_limits(page, result.scope.limits)
         if result.walks is None:
             _write_statistics_line(page, result)
     if result.blocked:

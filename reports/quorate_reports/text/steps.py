@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby, islice
 
+from quorate.data.node_names import labeled
 from quorate.data.nouns import pluralize
 from quorate.data.trace import Data, Trace
 from quorate_reports.text.columns import text_width
@@ -41,6 +42,7 @@ class TraceLine:
 
 def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
     """Write the initial state, one line per step and a lasso's loop. Abbreviate a long trace unless given a `view`."""
+    trace, view = labeled((trace, view))
     rows = enumerate(_trace_lines(trace, view or StateView.default(trace)))
     start, *steps = (replace(row, is_new=trace.is_new_step(number)) for number, row in rows)
     call_width = _call_column_width([text_width(row.call) for row in (start, *steps) if row.values], page.width // 3)
@@ -65,6 +67,7 @@ def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> 
 
 def step_to_text(trace: Trace, number: int) -> str:
     """Format step `number` of a trace as one line: `5  charge(w2)  charges = 2, busy[w2] = False`."""
+    trace = labeled(trace)
     row = next(islice(_trace_lines(trace, StateView.default(trace)), number, None))
     return f"{number}  {row.call}  {', '.join(map(segment_text, row.values))}"
 

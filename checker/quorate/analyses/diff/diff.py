@@ -20,7 +20,7 @@ from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.refinement import map_state
-from quorate.language.types import Type
+from quorate.language.types import NodeType, Type
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.liveness.mapped_states import MappingFailure, PackedStates, StateMapper
 
@@ -137,7 +137,8 @@ def _map_in_python(
 def _type_key(part: Any) -> Any:
     """Return a key that is equal for identical type declarations, even if they were loaded from different files."""
     if isinstance(part, Type):
-        return type(part).__name__, _type_key(part.key())
+        key = (part.n, part.name, part.symmetric) if isinstance(part, NodeType) else part.key()
+        return type(part).__name__, _type_key(key)
     if isinstance(part, type) and issubclass(part, enum.Enum):
         return part.__name__, tuple(part.__members__)
     if isinstance(part, Mapping):

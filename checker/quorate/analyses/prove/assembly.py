@@ -14,7 +14,7 @@ from quorate.data.errors import join_names
 from quorate.data.obligations import Diagnosis, FailedObligation
 from quorate.data.proof_results import ProofResult
 from quorate.data.property_kinds import PropertyKind
-from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure
+from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure, ValuesNotCovered
 from quorate.data.results import FoundLemma, PropertyResult, PropertyResults, fault_result
 from quorate.data.trace import Trace
 from quorate.data.verdict import PROVED_STATUSES, Inconclusive, Proof, Proved, Violated
@@ -43,6 +43,16 @@ def assemble_result(
     return replace(
         result, is_smallest=is_smallest, found=inferred, step_labels=step_labels(build.model), only_at=only_at
     )
+
+
+def require_all_values(result: ProofResult, required: Sequence[str]) -> ProofResult:
+    """Make a passing result inconclusive if a declaration or an `Assume` caps a parameter that must be `any`."""
+    scopes = [item.proof.scope for item in result.properties if item.proof is not None]
+    capped = tuple(name for name in required if any(name in scope.capped for scope in scopes))
+    if not result or not capped:
+        return result
+    restrictions = tuple(dict.fromkeys(text for scope in scopes for text in scope.restrictions))
+    return replace(result, verdict=Inconclusive(ValuesNotCovered(capped, restrictions)))
 
 
 def with_false_lemmas(result: ProofResult, false_lemmas: Sequence[FailedObligation]) -> ProofResult:

@@ -18,6 +18,7 @@ from quorate.data.reasons.parameterized import ProofGap
 from quorate.data.results import PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Proof, Proved, Verdict
 from quorate.language.properties.base import Property
+from quorate.language.scope_limits import fixed_limits
 
 
 @dataclass(frozen=True)
@@ -64,7 +65,10 @@ class ProofAttempt:
 
     def to_result(self, goals: Sequence[Property]) -> ProofResult:
         model, general = self.build.model, self.general
-        scope = self.assumptions.scope
+        is_general = len(general.goals) == len(goals)
+        # The limits are those of the least general proof.
+        limits = fixed_limits(model, self.assumptions.scope.names if is_general else ())
+        scope = dataclasses.replace(self.assumptions.scope, limits=limits)
         unbounded = () if scope.is_restricted else scope.names
         return ProofResult(
             model=type(model).__name__,
@@ -76,7 +80,7 @@ class ProofAttempt:
             lemmas=tuple(lemma for lemma in self.lemma_results if lemma.name not in self.goal_results),
             seconds=0.0,
             sizes=tuple(name for name in unbounded if name in node_count_parameters(model)),
-            tried=general.parameters if len(general.goals) < len(goals) else (),
+            tried=() if is_general else general.parameters,
             refused=general.unsupported,
             mistranslation=general.mistranslation,
             gaps=general.gaps,

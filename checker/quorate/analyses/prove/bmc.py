@@ -38,6 +38,7 @@ from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChi
 from quorate.language.loading.property_selection import select_properties, usable_lemmas
 from quorate.language.model import Model, as_model_instance
 from quorate.language.properties.base import Property
+from quorate.language.scope_limits import instance_scope
 from quorate.search.replay import find_step_fault
 from quorate.smt.terms import BoolTerm, and_, not_, or_
 
@@ -93,6 +94,7 @@ def bounded_check(
         properties=PropertyResults(results),
         # After Ctrl-C, do not compile a model that the solver process may not have got to.
         suspicions=() if interrupted_early else ModelBuild(model).object_warnings(),
+        scope=instance_scope(model),
     )
     return with_compiled_only_marks(result, model)
 

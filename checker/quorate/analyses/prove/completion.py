@@ -6,8 +6,9 @@ goals, and lemma inference for uses of None.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from itertools import islice
 
 from quorate.analyses.prove.attempts import ProofAttempt
 from quorate.analyses.prove.goals import GoalSelection
@@ -17,22 +18,27 @@ from quorate.analyses.prove.lemmas.not_none import not_none_lemmas
 from quorate.analyses.prove.lemmas.vocabulary import load_lemmas
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.options import ProofOptions
-from quorate.analyses.prove.other_values import OtherValues
+from quorate.analyses.prove.other_values import OtherValues, assumption_source
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters, protocol_settings
 from quorate.analyses.prove.session import ProofSession
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.ir_digest import system_digest
 from quorate.data.errors import LoadError
-from quorate.data.next_steps import FalseElsewhere, MissingLemma
+from quorate.data.next_steps import ASSUMPTION_NAME, FalseElsewhere, MissingLemma
 from quorate.data.obligations import Diagnosis, Finding
+from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.parameterized import InferenceFailure
 from quorate.data.results import FoundLemma
 from quorate.data.verdict import Proved, Violated
 from quorate.host.cache import CacheEntry
 from quorate.host.question import UndescribableError
+from quorate.language.model import derive_model
 from quorate.language.properties.base import Property
 from quorate.smt.cache_key import solver_cache_entry
 from quorate.smt.query_files import saving_queries
+
+MAX_ASSUMPTIONS = 3
+"""The most assumptions under which the proof is repeated."""
 
 
 class ProofCompletion:
@@ -57,6 +63,7 @@ class ProofCompletion:
         self.why_no_lemmas: InferenceFailure | None = None
         self.missing_lemma: MissingLemma | None = None
         self.false_elsewhere: FalseElsewhere | None = None
+        self._other_values: OtherValues | None = None
 
     def run(self, *, has_false_lemma: bool) -> None:
         self._narrow_scope()
@@ -97,6 +104,7 @@ class ProofCompletion:
         free = [name for name in self.optional if name not in self.options.unbounded]
         free += [name for name in self.options.unbounded if name in node_count_parameters(self.build.model)]
         others = OtherValues(self.build, names, free, self.session.spaces, self.budget)
+        self._other_values = others
         if isinstance(self.best.verdict, Violated):
             self.false_elsewhere = others.explain(self.best.verdict.trace)
             return
@@ -106,6 +114,26 @@ class ProofCompletion:
             self.best = self._attempt()
         elif others.settings:
             self.session.record_if_cut_short("the search at other parameter values")
+
+    def with_assumption(self, prove: Callable[[ModelBuild, ProofOptions], ProofResult]) -> FalseElsewhere:
+        """Return `false_elsewhere`, if possible with an `Assume` under which `prove` covers all parameter values.
+
+        Searches of nearby instances only select the candidates, because a violation may need more distant values.
+        """
+        finding, others = self.false_elsewhere, self._other_values
+        assert finding is not None
+        assert others is not None
+        model = self.build.model
+        seconds = max(0.0, self.budget.remaining) / MAX_ASSUMPTIONS
+        options = replace(self.options, lemma_time=seconds, diagnosis_time=0.0, suggests_assumption=False)
+        options = replace(options, on_progress=lambda line: None)
+        for assumption, confirmations in islice(others.plausible_assumptions(finding), MAX_ASSUMPTIONS):
+            assuming = derive_model(type(model), {ASSUMPTION_NAME: assumption})(**model._meta.parameters_in_use)
+            with saving_queries(None):
+                result = prove(ModelBuild(assuming, self.build.cache_dir), options)
+            if result and not result.tried and set(others.given) <= set(result.scope.names):
+                return replace(finding, assumption=assumption_source(assumption), confirmations=confirmations)
+        return finding
 
     # -- lemmas
 

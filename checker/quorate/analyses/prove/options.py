@@ -23,3 +23,4 @@ class ProofOptions:
     lemma_time: float
     diagnosis_time: float
     on_progress: Callable[[str], None]
+    suggests_assumption: bool = True

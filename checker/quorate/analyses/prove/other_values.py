@@ -5,7 +5,6 @@ from __future__ import annotations
 import itertools
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import replace
 
 from quorate.analyses.prove.lemmas.samples import MAX_STATES_LARGER
 from quorate.analyses.prove.lemmas.work_budget import INSTANCE_RATE, BudgetExhausted, WorkBudget
@@ -66,15 +65,18 @@ class OtherValues:
         values = {name: trace.parameters[name] for name, value in self.given.items() if trace.parameters[name] != value}
         if not self.settings or not values:
             return None
-        result = FalseElsewhere(str(trace.property), values, trace)
         with suppress(BudgetExhausted, DeadlineExceeded, KeyboardInterrupt):
             if self._violation(self.build) is not None:
                 return None
-            violating = [self.given | values]
+        return FalseElsewhere(str(trace.property), values, trace)
+
+    def plausible_assumptions(self, finding: FalseElsewhere) -> Iterator[tuple[Assume, int]]:
+        """Yield the assumptions that exclude every violation found, each with the number of instances searched."""
+        violating = [self.given | dict(finding.values)]
+        with suppress(BudgetExhausted, DeadlineExceeded, KeyboardInterrupt):
             for assumption in self._candidates():
                 if confirmations := self._confirm(assumption, violating):
-                    return replace(result, assumption=_source(assumption), confirmations=confirmations)
-        return result
+                    yield assumption, confirmations
 
     def _candidates(self) -> Iterator[Assume]:
         """Yield the common relations between parameters, each weak form before its strong one."""
@@ -147,6 +149,6 @@ def _slack(assumption: Assume, values: Changes) -> int:
     return int(evaluate_constant(assumption._larger, values) - evaluate_constant(assumption._smaller, values))
 
 
-def _source(assumption: Assume) -> str:
+def assumption_source(assumption: Assume) -> str:
     value, relation, limit = assumption._sides
     return f"Assume({value}, {'greater_than' if relation == '>' else 'at_least'}={limit})"

@@ -26,6 +26,7 @@ from quorate.host.question import UndescribableError, question_digest
 from quorate.language.loading.property_selection import usable_lemmas
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
+from quorate.language.scope_limits import fixed_limits
 from quorate.smt.cache_key import solver_cache_entry
 
 MAX_KEY_INITIAL_STATES = 1_000
@@ -135,7 +136,7 @@ class ProofCache:
         data["actions"] = tuple(Preservation(**action) for action in data["actions"])
         undecided, reduced = data["validation"]["undecided"], data["validation"]["reduced"]
         data["validation"] = ValidationCoverage(tuple(undecided), tuple(map(tuple, reduced)))
-        data["scope"] = _scope_from_json(data["scope"])
+        data["scope"] = _scope_from_json(data["scope"], self.build.model)
         data["fairness"] = tuple(FairAction(**fair | {"per": tuple(fair["per"])}) for fair in data["fairness"])
         data["cti"] = None if data["cti"] is None else self._replay_cti(name, data["cti"])
         return Proof(**data)
@@ -186,7 +187,9 @@ def _proof_to_json(proof: Proof) -> dict[str, Any]:
     return data
 
 
-def _scope_from_json(data: dict[str, Any]) -> ProofScope:
+def _scope_from_json(data: dict[str, Any], model: Model) -> ProofScope:
     free = tuple(ParameterRange(**entry) for entry in data["free"])
     fixed = tuple((name, value) for name, value in data["fixed"])
-    return ProofScope(free, fixed, tuple(data["conditions"]), tuple(data.get("capped", ())))
+    # The key of a proof does not cover the names of constants.
+    limits = fixed_limits(model, [entry.name for entry in free])
+    return ProofScope(free, fixed, tuple(data["conditions"]), tuple(data.get("capped", ())), limits)

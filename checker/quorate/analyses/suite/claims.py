@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Literal, TypeAlias
 
-from quorate.data.proof_scope import ParameterRange, ProofScope
+from quorate.data.proof_scope import ParameterRange, ProofScope, ScopeLimit
 from quorate.language.generated_steps import removed_step_label
 
 ParameterValue: TypeAlias = int | bool | str
@@ -98,12 +98,14 @@ class ClaimScope:
     """The kinds of step failure that a proof assumes not to happen."""
     assumptions: tuple[str, ...] = ()
     """The assumptions that the suite states in words."""
+    limits: tuple[ScopeLimit, ...] = field(default=(), compare=False)
+    """The constants, sizes and ranges that stayed fixed. A baseline does not store them."""
 
     @property
     def integers(self) -> ProofScope:
         """The part that concerns integer parameters."""
         fixed = tuple((name, value) for name, value in self.fixed.items() if type(value) is int)
-        return ProofScope(self.free, fixed, self.conditions)
+        return ProofScope(self.free, fixed, self.conditions, limits=self.limits)
 
     def to_data(self, describe: Callable[[Fingerprinted], str]) -> dict[str, Any]:
         """Convert the scope to JSON data, with each bound and fairness assumption as `describe` names it."""

@@ -11,7 +11,7 @@ from quorate.analyses.suite.claims import ParameterValue
 from quorate.analyses.suite.definitions.observers import only_observes
 from quorate.language.declarations import Declaration
 from quorate.language.loading.finder import find_model
-from quorate.language.model import Model, declared_parameters, user_classes
+from quorate.language.model import Model, user_classes
 from quorate.language.node_declarations import Node, Party
 from quorate.language.params import Param, constant_to_data
 
@@ -41,7 +41,7 @@ def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
     # With injected faults, the instance belongs to a generated subclass.
     model = find_model(check.spec) if check.faults else type(instance)
     classes = user_classes(model)
-    parameters = declared_parameters(instance)
+    parameters = {**instance._meta.parameters(), **instance._meta.literal_counts()}
     declared = instance._declarations(Declaration)
     sizes = [node.n for node in declared.values() if isinstance(node, Node) and not isinstance(node, Party)]
     return ModelFacts(

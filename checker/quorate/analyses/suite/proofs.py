@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from quorate.analyses.prove.assumptions import instance_scope
 from quorate.analyses.prove.defaults import free_parameters
 from quorate.analyses.prove.prove import prove_with_defaults
 from quorate.analyses.suite.checks import ProofCheck
 from quorate.analyses.suite.outcome import CheckOutcome, build_outcome
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import Exit, join_names
+from quorate.data.errors import Exit
 from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
 from quorate.data.trace import violation_name
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.language.model import Model
+from quorate.language.scope_limits import instance_scope
 
 
 def run_proof(
@@ -46,7 +46,7 @@ def run_proof(
             on_progress=on_progress,
             interrupted=interrupted,
         )
-        return _require_failure_search(_require_all_values(build_outcome(check, result), unbounded))
+        return _require_failure_search(build_outcome(check, result))
 
     general = attempt(check)
     assert general.proof is not None
@@ -55,12 +55,16 @@ def run_proof(
     if failure is None:
         return general
     values = dict(instance_scope(model).fixed)
-    defaults = {name: values[name] for name in omitted}
-    fixed = attempt(replace(check, fixed_defaults=tuple(f"{name}={value}" for name, value in defaults.items())))
-    if fixed.problems:
-        return general
-    warning = f"{check.label} passes only at its defaults ({_format_values(defaults)}): {failure}"
-    return replace(fixed, warning=warning)
+    # A proof that needs three servers may still cover any number of clients.
+    failing = {} if general.counterexample is None else general.counterexample.parameters
+    changed = [name for name in omitted if failing.get(name, values[name]) != values[name]]
+    for names in dict.fromkeys([tuple(changed) or omitted, omitted]):
+        defaults = {name: values[name] for name in names}
+        fixed = attempt(replace(check, fixed_defaults=tuple(f"{name}={value}" for name, value in defaults.items())))
+        if not fixed.problems:
+            warning = f"{check.label} passes only at its defaults ({_format_values(defaults)}): {failure}"
+            return replace(fixed, warning=warning)
+    return general
 
 
 def _require_failure_search(outcome: CheckOutcome) -> CheckOutcome:
@@ -71,20 +75,6 @@ def _require_failure_search(outcome: CheckOutcome) -> CheckOutcome:
         return outcome
     problem = "the proof assumes that no step fails, but the search for a failing step was cut short"
     return replace(outcome, verdict=Inconclusive.name, exit_code=Exit.INCONCLUSIVE, problems=(problem,))
-
-
-def _require_all_values(outcome: CheckOutcome, unbounded: Sequence[str]) -> CheckOutcome:
-    """Make a passing proof inconclusive if a declaration or an `Assume` caps a parameter that must be `any`."""
-    scopes = [item.proof.scope for item in outcome.properties if item.proof is not None]
-    capped = [name for name in unbounded if any(name in scope.capped for scope in scopes)]
-    if outcome.problems or outcome.exit_code != Exit.HOLDS or not capped:
-        return outcome
-    restrictions = list(dict.fromkeys(text for scope in scopes for text in scope.restrictions))
-    problems = (
-        f"the check requires any {join_names(capped)}, but the proof covers only {join_names(restrictions)}",
-        "remove that limit from the model's declarations and `Assume`s, or give the parameter a range of values",
-    )
-    return replace(outcome, verdict=Inconclusive.name, exit_code=Exit.INCONCLUSIVE, problems=problems)
 
 
 def _failure_at_other_values(result: ProofResult, model: Model, omitted: Sequence[str]) -> str | None:

@@ -103,6 +103,14 @@ class ProvedForInstance:
 
 
 @dataclass(frozen=True)
+class ValuesNotCovered:
+    """A proof that had to cover all values of the parameters `capped`, but holds only under the `restrictions`."""
+
+    capped: tuple[str, ...]
+    restrictions: tuple[str, ...]
+
+
+@dataclass(frozen=True)
 class DepthBoundReached:
     """A bounded model check that covered only executions of up to `most` states."""
 
@@ -129,6 +137,7 @@ UnprovedReason: TypeAlias = (
     | HistoryMayFail
     | NotInductive
     | ProvedForInstance
+    | ValuesNotCovered
     | DepthBoundReached
     | liveness.LivenessReason
 )
@@ -176,6 +185,11 @@ def describe_reason(reason: UnprovedReason) -> str:
             )
         case ProvedForInstance(model, unbounded):
             return f"proved for {model}, but not for all values of {join_names(unbounded)}"
+        case ValuesNotCovered(capped, restrictions):
+            return (
+                f"a proof for any {join_names(capped)} is required, but it covers only {join_names(restrictions)}: "
+                "remove that limit from the model's declarations and `Assume`s, or give the parameter values"
+            )
         case DepthBoundReached(depth):
             return f"runs of more than {depth} states were not checked"
         case _:

@@ -22,6 +22,6 @@ class TraceReplay:
 def replay_saved_trace(trace: Trace, spec: str, faults: FaultBudgets | None) -> TraceReplay:
     """Replay a trace in the model that `spec` names. Raises ParameterError, and any error of `open_model`."""
     model = open_model(spec, faults)
-    params = model._meta.parameters()
+    params = model._meta.settable_parameters()
     args = {name: value for name, value in trace.parameters.items() if name in params}
     return TraceReplay(rerun(model(**args), trace), tuple(name for name in trace.parameters if name not in params))

@@ -10,6 +10,7 @@ from typing import Any
 
 from quorate.data.divergence import EditedLine, VersionDivergence
 from quorate.data.errors import Span
+from quorate.data.node_names import collect_labels, restore_labels
 from quorate.data.trace import (
     DETAIL_PREFIX,
     VIOLATED_HEADING,
@@ -31,7 +32,7 @@ MAX_NESTING_DEPTH = 50
 
 def trace_to_data(trace: Trace) -> dict[str, Any]:
     """Convert a trace to JSON data: the keys `format` and `version`, followed by the fields of `Trace`."""
-    return {
+    data = {
         "format": FORMAT_NAME,
         "version": FORMAT_VERSION,
         "model": trace.model,
@@ -40,6 +41,8 @@ def trace_to_data(trace: Trace) -> dict[str, Any]:
         "loop": trace.loop,
         "steps": [_step_to_data(step) for step in trace.steps],
     }
+    labels = collect_labels(data)
+    return data | ({"node_labels": labels} if labels else {})
 
 
 def metadata_to_data(trace: Trace) -> dict[str, Any]:
@@ -82,6 +85,9 @@ def trace_from_data(data: Any) -> Trace:
         raise ValueError(
             f"its version is {data.get('version')!r}, but this release of Quorate reads version {FORMAT_VERSION}"
         )
+    if labels := read_field(data, "node_labels", dict, optional=True):
+        _require_strings(list(labels.values()), "node_labels")
+        data = restore_labels(data, labels)
     steps = tuple(_step_from_data(step, index) for index, step in enumerate(read_field(data, "steps", list)))
     if not steps:
         raise ValueError("it has no steps")

@@ -12,7 +12,7 @@ from quorate.language.faults.injection import with_faults
 from quorate.language.model import Model, user_classes
 from quorate.language.networks import DuplicatingNetworkType
 from quorate.language.node_declarations import Node, Party
-from quorate.language.params import Expression
+from quorate.language.params import Expression, FixedNodeCount
 from quorate.language.source.locations import find_declaration
 from quorate.language.types import NetworkType
 
@@ -24,10 +24,11 @@ def fixed_sizes(model: Model) -> Iterator[SizeNotRaised]:
     for name, param in model._meta.parameters().items():
         if param.choices is None and name not in raised:
             yield SizeNotRaised(f"{name}={model._meta.parameters_in_use[name]}", "its declared maximum")
-    for name, count in model._meta.node_counts().items():
+    for name, count in model._meta.literal_counts().items():
         if name == count.name and name not in raised and not isinstance(model._meta.lookup(name), Party):
             size = count.resolve(model._meta.parameters_in_use)
-            yield SizeNotRaised(f"{name}={size}", "the maximum" if size == count.maximum else "its nodes are ordered")
+            why = "the maximum" if size == count.maximum else "its nodes are ordered"
+            yield SizeNotRaised(f"{name}={size}", "not a parameter" if isinstance(count, FixedNodeCount) else why)
     for name, declared in model._declarations(Declaration).items():
         is_literal = isinstance(declared, Int) and not any(isinstance(v, Expression) for v in vars(declared).values())
         is_written = is_literal and any(find_declaration(owner, name) for owner in user_classes(cls))

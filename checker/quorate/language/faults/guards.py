@@ -8,6 +8,7 @@ from collections.abc import Collection, Mapping, Sequence
 from quorate.data.errors import ParameterError, UsageError, did_you_mean, join_names
 from quorate.language.actions import Action
 from quorate.language.model import Model
+from quorate.language.node_declarations import Node
 from quorate.language.processes.declarations import Process
 from quorate.language.transform import fault_templates as templates
 from quorate.language.transform.syntax import conjunction, is_same_code, load
@@ -79,6 +80,9 @@ def _crashable_node_types(example: Model, types: Mapping[str, NodeType]) -> list
     stateful = {kind.key_type for kind in example._meta.variables.values() if isinstance(kind, MapType)}
     actors = {actor for action in example._meta.actions if (actor := actor_type(action)) is not None}
     active = [name for name, kind in types.items() if kind in actors]
+    # Version 1.3 chose among the types that had a name then, and baselines record its choice.
+    unnamed = [name for name, declared in example._declarations(Node).items() if declared.keeps_default_names]
+    active = [name for name in active if name not in unnamed] or active
     return [name for name in active if types[name] in stateful] or active or list(types)
 
 

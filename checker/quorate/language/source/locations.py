@@ -65,7 +65,7 @@ def name_span(node: ast.FunctionDef | ast.ClassDef, path: str) -> Span:
 def find_declaration(model: type, name: str) -> DeclaringStatement | None:
     """Find the statement that binds `name` in a class or its bases. Return None if its source is unavailable."""
     owner = next((base for base in model.__mro__ if name in vars(base)), None)
-    located = None if owner is None else _find_class_def(owner)
+    located = None if owner is None else find_class_def(owner)
     if located is None:
         return None
     path, body = located
@@ -84,7 +84,7 @@ def find_declaration(model: type, name: str) -> DeclaringStatement | None:
 
 def assigned_expressions(model: type) -> Iterator[tuple[str, ast.expr]]:
     """Yield (path, right-hand side) for each assignment in a class body and at the top level of its module."""
-    path, body = _find_class_def(model) or ("", None)
+    path, body = find_class_def(model) or ("", None)
     for statement in (*parse_file(path).tree.body, *body.body) if body is not None else ():
         if isinstance(statement, ast.Assign | ast.AnnAssign) and statement.value is not None:
             yield path, statement.value
@@ -92,7 +92,7 @@ def assigned_expressions(model: type) -> Iterator[tuple[str, ast.expr]]:
 
 def redefined_methods(model: type) -> Iterator[tuple[str, Span]]:
     """Yield the name and span of each method that a later `def` replaces, unless that `def`'s decorator uses it."""
-    path, body = _find_class_def(model) or ("", None)
+    path, body = find_class_def(model) or ("", None)
     methods: dict[str, ast.FunctionDef] = {}
     for statement in body.body if body is not None else ():
         if not isinstance(statement, ast.FunctionDef):
@@ -106,7 +106,7 @@ def redefined_methods(model: type) -> Iterator[tuple[str, Span]]:
 
 def find_redefined_class(model: type) -> Span | None:
     """Return the span of an unused class in the model's file that a later class of the same name replaces."""
-    path, body = _find_class_def(model) or ("", None)
+    path, body = find_class_def(model) or ("", None)
     earlier = None
     for statement in parse_file(path).tree.body if body is not None else ():
         if earlier is not None and any(
@@ -123,7 +123,7 @@ def find_redefined_class(model: type) -> Span | None:
 
 def attributes_in_conditions(model: type) -> set[str]:
     """Return the attribute names that appear in the `if` conditions of a class body."""
-    path, body = _find_class_def(model) or ("", None)
+    path, body = find_class_def(model) or ("", None)
     inside = {id(node) for node in ast.walk(body)} if body is not None else set()
     tests = [test for test, _ in parse_file(path).branches if id(test) in inside] if body is not None else []
     return {node.attr for test in tests for node in ast.walk(test) if isinstance(node, ast.Attribute)}
@@ -131,25 +131,26 @@ def attributes_in_conditions(model: type) -> set[str]:
 
 def names_read_in_classes(classes: Iterable[type]) -> set[str]:
     """Return the bare names that the class bodies read, mostly in declarations and decorators."""
-    bodies = [_find_class_def(cls) for cls in classes]
+    bodies = [find_class_def(cls) for cls in classes]
     walked = (node for body in bodies if body is not None for node in ast.walk(body[1]))
     return {node.id for node in walked if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load)}
 
 
 def attributes_used_in_classes(classes: Iterable[type]) -> set[str]:
     """Return the attribute names that the class bodies read or write, mostly in methods."""
-    bodies = [_find_class_def(cls) for cls in classes]
+    bodies = [find_class_def(cls) for cls in classes]
     walked = (node for body in bodies if body is not None for node in ast.walk(body[1]))
     return {node.attr for node in walked if isinstance(node, ast.Attribute)}
 
 
 def class_span(model: type) -> Span | None:
     """Return the span of the name in a class header, or None if the source is unavailable."""
-    located = _find_class_def(model)
+    located = find_class_def(model)
     return None if located is None else name_span(located[1], located[0])
 
 
-def _find_class_def(model: type) -> tuple[str, ast.ClassDef] | None:
+def find_class_def(model: type) -> tuple[str, ast.ClassDef] | None:
+    """Return the file and the syntax tree of a class, or None if its source is unavailable."""
     path = _class_source_path(model)
     if path is None:
         return None

@@ -7,6 +7,7 @@ import functools
 from collections.abc import Iterable
 from typing import Any
 
+from quorate.data.node_names import label_of, node_name
 from quorate.language.params import Expression
 from quorate.language.types.base import Type
 
@@ -166,9 +167,12 @@ class NodeType(Type):
     """A type of `n` nodes, interchangeable if `symmetric`. Each prints as `prefix` plus a number (none for a party)."""
 
     is_scalar = True
+    is_stored_unnamed = False
+    """True if fingerprints omit the type's name, as they did up to version 1.3."""
 
     def __init__(self, n: int, *, symmetric: bool = True, prefix: str = "n", is_party: bool = False) -> None:
         self.n, self.symmetric, self.prefix, self.is_party = n, symmetric, prefix, is_party
+        self.display_prefix = prefix
 
     @property
     def size(self) -> int | Expression:
@@ -176,7 +180,8 @@ class NodeType(Type):
         return self.n
 
     def key(self) -> tuple[Any, ...]:
-        return (self.n, self.name, self.symmetric)
+        # Caches are keyed by type, and must not hand out the nodes of a type that stores them under other names.
+        return (self.n, self.name, self.symmetric, *([self.prefix] if self.prefix != self.display_prefix else []))
 
     @property
     def is_parametric(self) -> bool:
@@ -186,8 +191,9 @@ class NodeType(Type):
         return self.name or f"Node({self.n})"
 
     def label(self, index: int) -> str:
-        """Return the display name of the node with a zero-based index."""
-        return self.prefix if self.is_party else f"{self.prefix}{index + 1}"
+        """Return the name of the node with a zero-based index."""
+        number = "" if self.is_party else index + 1
+        return node_name(f"{self.prefix}{number}", f"{self.display_prefix}{number}")
 
     @property
     def cardinality(self) -> int:
@@ -209,7 +215,7 @@ class NodeType(Type):
 
     def from_data(self, data: Any) -> Any:
         for value in self.values():
-            if repr(value) == data:
+            if data in (repr(value), str(value)):
                 return value
         raise self._range_fault(data)
 
@@ -244,3 +250,6 @@ class NodeValue:
 
     def __repr__(self) -> str:
         return self._type.label(self.index)
+
+    def __str__(self) -> str:
+        return label_of(repr(self))

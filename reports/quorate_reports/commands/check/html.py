@@ -24,6 +24,7 @@ from quorate_reports.html.provenance import describe_provenance
 from quorate_reports.html.traces import build_trace_views
 from quorate_reports.text.coverage import suspicious_conditions
 from quorate_reports.text.details import detailed_verdict, verdict_remark
+from quorate_reports.text.proof_scope import format_limits
 from quorate_reports.text.properties import doc_summary, group_properties
 from quorate_reports.text.result import counterexamples, format_headline
 from quorate_reports.text.scope import format_statistics, reduction_lines
@@ -112,6 +113,7 @@ def check_to_html(
         is_violated=isinstance(result.verdict, Violated),
         searched=format_statistics(result),
         notes=[
+            *filter(None, [format_limits(result.scope.limits)]),
             *reduction_lines(result),
             *describe_uncaught_errors(result.uncaught_errors),
             *(printable(describe_note(note)) for note in notes),

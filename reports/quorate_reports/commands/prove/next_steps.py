@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from quorate.data.errors import Diagnostic
-from quorate.data.next_steps import FalseElsewhere, MissingLemma
+from quorate.data.next_steps import ASSUMPTION_NAME, FalseElsewhere, MissingLemma
 from quorate.data.nouns import pluralize
 from quorate_reports.text.console import BOLD, DIM, WARN, TextPage
 from quorate_reports.text.nearest_state import describe_difference, unreachable_parts
@@ -44,10 +44,9 @@ def write_false_elsewhere(page: TextPage, finding: FalseElsewhere, *, shows_trac
         violation = f"{name} is false with {format_parameters(finding.values)}"
         page.line((violation, WARN), f": an execution of {steps} violates it.", indent=2, hang=0)
     if finding.assumption is not None:
-        instances = pluralize(finding.confirmations, "nearby instance")
         page.line("If such values are not meant to be used, add this line to the model:", indent=2, hang=0)
-        page.verbatim(f"valid_values = {finding.assumption}", indent=6, style=BOLD)
-        page.line(f"Searches of {instances} that satisfy it found no violation.", indent=2, hang=0)
+        page.verbatim(f"{ASSUMPTION_NAME} = {finding.assumption}", indent=6, style=BOLD)
+        page.line("With this line, the proof succeeds for all values that satisfy it.", indent=2, hang=0)
 
 
 def write_missing_lemma(page: TextPage, missing: MissingLemma, *, has_timed_out: bool) -> None:

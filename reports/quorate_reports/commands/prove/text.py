@@ -39,7 +39,7 @@ from quorate_reports.commands.prove.next_steps import write_blockers, write_fals
 from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
-from quorate_reports.text.proof_scope import format_scope
+from quorate_reports.text.proof_scope import format_scope, write_limits
 from quorate_reports.text.result import write_saved_files, write_warnings
 from quorate_reports.text.step_labels import with_step_labels
 from quorate_reports.text.styled import Segment
@@ -77,6 +77,8 @@ def write_proof(
     free = result.scope.names if is_fully_parameterized(result) else ()
     if bounded := {name: value for name, value in result.parameters.items() if name not in free}:
         page.line(f"{format_setup(bounded, result.failing)}{SMALLEST_NOTE if result.is_smallest else ''}", indent=2)
+    if verbose or not isinstance(result.verdict, Violated):
+        write_limits(page, result.scope.limits, verbose=verbose)
     if result.mistranslation is not None:
         page.line((printable(describe_mistranslation(result.mistranslation)), WARN), indent=2, hang=2)
     elif result.tried and not isinstance(result.verdict, Violated):
@@ -174,7 +176,7 @@ def proof_headline(result: ProofResult) -> str:
         case Inconclusive(reason):
             unproved = [printable(item.name) for item in result.properties if not isinstance(item.verdict, Proved)]
             if not unproved:
-                return printable(reason)
+                return printable(reason[:1].upper() + reason[1:] if result.scope.capped else reason)
             ratio = f", {len(unproved)} of {len(result.properties)}" if len(unproved) < len(result.properties) else ""
             return f"Not proved{ratio}: {join_names(unproved)}"
         case Vacuous(reason):
@@ -203,7 +205,8 @@ def _proved_headline(result: ProofResult) -> str:
 
 def _has_size(result: ProofResult) -> bool:
     """Return True if the model has a number of nodes or another integer parameter."""
-    return any(item.proof is not None and item.proof.scope.fixed for item in result.properties)
+    scopes = [item.proof.scope for item in result.properties if item.proof is not None]
+    return any(scope.fixed or scope.fixed_nodes for scope in scopes)
 
 
 def generalized_properties(result: ProofResult) -> list[str]:

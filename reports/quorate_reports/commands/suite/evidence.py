@@ -141,7 +141,7 @@ class PropertyEvidence:
         limits = self._free_limits() if integers.is_any_size else []
         if limits:
             words.insert(1, f"and any {join_names(limits)}")
-        caveats = format_proof_caveats(failures, is_bounded=not limits and any(scope.bounds for scope in self._proofs))
+        caveats = format_proof_caveats(failures, is_bounded=any(scope.bounds for scope in self._proofs))
         return " ".join(filter(None, ["proved only" if is_weaker else "proved", *words])) + caveats
 
     def _free_limits(self) -> list[str]:

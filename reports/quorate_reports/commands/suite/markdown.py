@@ -48,7 +48,8 @@ def _summary_items(report: SuiteReport) -> Iterator[str]:
         indent = "  " if row.is_secondary else ""
         yield f"{indent}* **{escape_markdown(row.title)}**: {escape_markdown(row.verdict + assumptions)}"
     changes = [f"{change.title}: {'; '.join(change.lines)}" for change in report.result.changes]
-    yield from (f"* {escape_markdown(line)}" for line in (*report.summary.remarks, *changes, *report.notes()))
+    remarks = (*report.summary.limit_lines(), *report.summary.remarks)
+    yield from (f"* {escape_markdown(line)}" for line in (*remarks, *changes, *report.notes()))
 
 
 def _table_lines(report: SuiteReport) -> Iterator[str]:

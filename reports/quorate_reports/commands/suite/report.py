@@ -23,6 +23,7 @@ from quorate_reports.commands.suite.headline import format_suite_headline, headl
 from quorate_reports.commands.suite.losses import describe_losses
 from quorate_reports.commands.suite.lost_proof import explain_lost_proof
 from quorate_reports.commands.suite.summary import RunSummary, summarize
+from quorate_reports.formats.limits_json import limits_to_data
 from quorate_reports.formats.proof_json import validation_to_data
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_duration
@@ -210,6 +211,7 @@ def _claim_to_data(claim: SuiteClaim) -> dict[str, Any]:
         "fingerprint": claim.subject.digest,
         "evidence": claim.evidence.value,
         "scope": claim.scope.to_data(lambda assumption: assumption.name),
+        "limits": limits_to_data(claim.scope.limits),
     }
 
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from itertools import groupby
 from pathlib import Path
 
@@ -16,8 +16,10 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.vacuity import VacuousInvariant
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
+from quorate.data.proof_scope import ScopeLimit
 from quorate.data.trace import TEMPORAL_KINDS, violation_name
 from quorate_reports.commands.suite.evidence import BY_WEIGHT, PropertyEvidence
+from quorate_reports.text.proof_scope import format_limits
 from quorate_reports.text.properties import LIVENESS_KINDS
 from quorate_reports.text.values import printable
 
@@ -44,6 +46,16 @@ class RunSummary:
 
     rows: tuple[SummaryRow, ...]
     remarks: tuple[str, ...]
+    limits: Mapping[str, tuple[ScopeLimit, ...]] = field(default_factory=dict)
+    """For each model, the limits that no parameter changes, which apply to all its rows."""
+
+    def limit_lines(self, width: int | None = None) -> list[str]:
+        """Return a line for each group of models with the same limits. A `width` cuts it as `format_limits` does."""
+        models: dict[tuple[ScopeLimit, ...], list[str]] = {}
+        for model, limits in self.limits.items():
+            models.setdefault(limits, []).append(printable(model))
+        titles = {limits: f"Fixed in {join_names(names)}" for limits, names in models.items() if limits}
+        return [format_limits(limits, width, title if len(models) > 1 else "Fixed") for limits, title in titles.items()]
 
 
 def summarize(
@@ -52,6 +64,7 @@ def summarize(
     """Summarize a run. Verdicts and scopes come from the claims alone; a suite's notes only add to them."""
     rows: list[SummaryRow] = []
     remarks = []
+    listed: list[PropertyEvidence] = []
     for suite in suites:
         # Shipped protocols can share a suite file, so its path does not identify a suite.
         names = {check.name for check in suite.checks}
@@ -61,7 +74,9 @@ def summarize(
             if outcome.check.origin.suite == suite.path and (outcome.check.name in names or outcome.check_to_add)
         ]
         correct = [outcome for outcome in own if outcome.check.verdict != "violated"]
-        rows += _rows(_collect_evidence(correct))
+        evidence = _collect_evidence(correct)
+        rows += _rows(evidence)
+        listed += evidence
         where = f" in {suite.name}" if len(suites) > 1 else ""
         if invariants := [_describe_vacuous(item) for item in vacuous if item.suite is suite]:
             remarks.append(f"Cannot fail in any configuration{where}: {', '.join(invariants)}")
@@ -73,7 +88,16 @@ def summarize(
             remarks.append(f"Waived{where}: {'; '.join(waived)}")
         if topics := _not_checked(correct):
             remarks.append(f"Not checked{where}: {', '.join(topics)}")
-    return RunSummary(tuple(rows), tuple(map(printable, [*remarks, *_count_variants(outcomes)])))
+    return RunSummary(tuple(rows), tuple(map(printable, [*remarks, *_count_variants(outcomes)])), _limits(listed))
+
+
+def _limits(evidence: Sequence[PropertyEvidence]) -> dict[str, tuple[ScopeLimit, ...]]:
+    labels = _model_labels(evidence)
+    by_model: dict[str, dict[ScopeLimit, None]] = {}
+    for item in evidence:
+        limits = (limit for claim in item.claims for limit in claim.scope.limits if not limit.parameters)
+        by_model.setdefault(labels[item.model.lineage[0]], {}).update(dict.fromkeys(limits))
+    return {model: tuple(limits) for model, limits in by_model.items()}
 
 
 def _collect_evidence(outcomes: Sequence[CheckOutcome]) -> list[PropertyEvidence]:

@@ -102,7 +102,8 @@ class SuiteTextWriter:
         if rows := [row for row in report.summary.rows if row.style == BAD or not is_brief]:
             write_summary_rows(page, rows)
             page.blank()
-        for remark in () if is_brief else report.summary.remarks:
+        limits = report.summary.limit_lines(None if self.verbose else page.width)
+        for remark in () if is_brief else (*limits, *report.summary.remarks):
             page.line(remark)
 
     def _write_tables(self, report: SuiteReport, violations: Sequence[SavedViolation]) -> None:

@@ -277,7 +277,7 @@ class PythonWriter:
         return repr(node.value)
 
     def _over_parameters(self, text: str) -> str:
-        literal_counts = self.model._meta.node_counts()
+        literal_counts = self.model._meta.literal_counts()
         return re.sub(r"\b[A-Za-z_]\w*", lambda n: f"len(m.{n[0]})" if n[0] in literal_counts else f"m.{n[0]}", text)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 
-from quorate.analyses.prove.assumptions import instance_scope, parameter_names
+from quorate.analyses.prove.assumptions import parameter_names
 from quorate.analyses.prove.parameterized.parametric_model import (
     LoadCondition,
     declaration_diagnostic,
@@ -15,6 +15,7 @@ from quorate.data.errors import Diagnostic
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.language.model import Model
 from quorate.language.params import evaluate_constant
+from quorate.language.scope_limits import fixed_limits, instance_scope
 from quorate.language.types import WIDE_INT
 from quorate.smt.terms import BoolTerm, and_, in_range
 
@@ -61,12 +62,13 @@ class _ScopeFinder:
 
     def scope(self) -> ProofScope:
         ranges = tuple(map(self._range_of, self.free))
-        premises = [self._in_range(name, value, value) for name, value in self.values.items() if name not in self.free]
+        premises = self._fixed_values()
         premises += [self._in_range(entry.name, entry.minimum, entry.maximum) for entry in ranges]
         remaining = self._not_implied(self.conditions, premises)
         fixed = tuple((name, value) for name, value in self.instance.fixed if name not in self.free)
         capped = tuple(entry.name for entry in ranges if self._is_capped(entry, remaining, premises))
-        return ProofScope(ranges, fixed, tuple(dict.fromkeys(map(str, remaining))), capped)
+        conditions = tuple(dict.fromkeys(map(str, remaining)))
+        return ProofScope(ranges, fixed, conditions, capped, fixed_limits(self.model, self.free))
 
     def _is_capped(
         self, entry: ParameterRange, remaining: Sequence[LoadCondition], premises: Sequence[BoolTerm]
@@ -107,15 +109,13 @@ class _ScopeFinder:
         return in_range(self.params.symbols[name], lowest, highest)
 
     def _range_of(self, name: str) -> ParameterRange:
-        """Return the interval around a parameter's current value in which the conditions on it alone seem to hold."""
+        """Return the interval that the conditions on a parameter alone confine it to."""
         own = [condition for condition in self.conditions if self._free_in(condition) == {name}]
-
-        def loads(value: int) -> bool:
-            values = {**self.model._meta.parameters_in_use, name: value}
-            return all(evaluate_constant(c.smaller, values) <= evaluate_constant(c.larger, values) for c in own)
-
-        minimum = _boundary(loads, self.values[name], WIDE_INT.lo)
-        maximum = _boundary(loads, self.values[name], WIDE_INT.hi)
+        if (interval := self._interval(name, own)) is None:
+            # A condition such as `n % 2 >= 1` is no interval, and is reported as it is.
+            own = [condition for condition in own if self._interval(name, [condition]) is not None]
+            interval = self._interval(name, own) or (None, None)
+        minimum, maximum = interval
         # "Any number" is commonly understood to start at one, or at the minimum that the parameter declares.
         usual_minimum = max(1, self.params.resolver.minimum(name))
         if any(condition.assumption for condition in own):
@@ -123,6 +123,21 @@ class _ScopeFinder:
             usual_minimum = self.params.resolver.minimum(name)
         is_restricted = maximum is not None or (minimum is not None and minimum > usual_minimum)
         return ParameterRange(name, minimum, maximum, name in node_count_parameters(self.model), is_restricted)
+
+    def _interval(self, name: str, conditions: Sequence[LoadCondition]) -> tuple[int | None, int | None] | None:
+        """Bisect for the limits of a parameter. Return None if the conditions also hold outside these limits."""
+
+        def holds(value: int) -> bool:
+            values = {**self.model._meta.parameters_in_use, name: value}
+            return all(evaluate_constant(c.smaller, values) <= evaluate_constant(c.larger, values) for c in conditions)
+
+        minimum = _boundary(holds, self.values[name], WIDE_INT.lo)
+        maximum = _boundary(holds, self.values[name], WIDE_INT.hi)
+        premises = [*self._fixed_values(), self._in_range(name, None, None), *map(self.params.condition, conditions)]
+        return (minimum, maximum) if entails(premises, self._in_range(name, minimum, maximum)) else None
+
+    def _fixed_values(self) -> list[BoolTerm]:
+        return [self._in_range(name, value, value) for name, value in self.values.items() if name not in self.free]
 
 
 def _names_machine_limit(condition: LoadCondition) -> bool:

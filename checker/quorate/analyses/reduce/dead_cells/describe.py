@@ -51,7 +51,7 @@ class _Printer:
             case ir.Const(EnumType() as kind, int(rank)):
                 return kind.unrank(rank).name
             case ir.Const(NodeType() as kind, int(rank)):
-                return kind.label(rank)
+                return kind.show(kind.unrank(rank))
             case ir.Const(_, value):
                 return str(value)
             case ir.Local(_, slot) if slot in self.names:

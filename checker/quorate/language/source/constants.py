@@ -1,0 +1,305 @@
+"""The named constants that a model class reads, according to its source.
+
+The search starts at the statements of the class and its bases. It follows each name to the statements that define it,
+also in other files, so `QUORUM = N // 2 + 1` leads to `N`. A constant counts as read even in code that never runs.
+"""
+
+from __future__ import annotations
+
+import ast
+import enum
+import functools
+import numbers
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from types import FunctionType, ModuleType, SimpleNamespace
+from typing import Any
+
+from quorate.language.source.locations import find_class_def, is_library_module, is_library_path
+from quorate.language.source.parse_cache import parse_file
+from quorate.language.source.scopes import visible_names
+from quorate.language.types.python_classes import field_names, fields_of, is_data_class, is_data_object
+
+_DEFINITIONS = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
+_UNKNOWN = object()
+COMMON_LIBRARIES = ("quorate", "__future__", "dataclasses", "enum", "typing")
+"""The packages whose imports are not worth following."""
+
+
+@dataclass(frozen=True)
+class _Namespace:
+    """The `values` of the names in a module or in the body of the class `owner`, and the statements there."""
+
+    values: Mapping[str, Any]
+    body: Sequence[ast.stmt]
+    owner: type | None = None
+    parent: _Namespace | None = None
+
+
+@dataclass(frozen=True)
+class _Statement:
+    node: ast.stmt
+    namespace: _Namespace = field(compare=False)
+
+
+@dataclass(frozen=True)
+class _Read:
+    """A use of a name or of an attribute chain, and the statements on which its value depends."""
+
+    name: str
+    value: Any
+    sources: tuple[_Statement, ...]
+
+
+class ConstantReads:
+    """The names that the statements of a model class read, directly or through other definitions."""
+
+    def __init__(self, model: Any) -> None:
+        self._model = model
+        self._classes = [scope for base in model._declaring_classes() if (scope := _class_namespace(base))]
+        self._reads: dict[_Statement, list[_Read]] = {}
+        roots = [_Statement(node, scope) for scope in reversed(self._classes) for node in scope.body]
+        # Lemmas are only a means of proof.
+        self._statements = self._reachable([root for root in roots if "lemmas" not in _bound_names(root.node)])
+
+    @functools.cached_property
+    def constants(self) -> list[tuple[str, Any]]:
+        """The name and value of each number that the model reads, followed by the tables of numbers."""
+        reads = [read for statement in self._statements for read in self._reads[statement] if _has_number(read.value)]
+        distinct = {(read.name, repr(read.value)): (read.name, read.value) for read in reads}
+        return sorted(distinct.values(), key=lambda item: not isinstance(item[1], numbers.Number))
+
+    def shared_constant(self, declared: object) -> str | None:
+        """Return a constant from which the object `declared` was computed, and that other code reads too."""
+        roots = [statement for statement in self._statements if _assigns(statement, declared)]
+        inputs = self._reachable(roots)
+        constants = {_identity(read) for statement in inputs for read in self._reads[statement]}
+        others = (read for statement in self._statements if statement not in inputs for read in self._reads[statement])
+        return next((read.name for read in others if _is_quantity(read.value) and _identity(read) in constants), None)
+
+    def _reachable(self, roots: Sequence[_Statement]) -> dict[_Statement, None]:
+        queue = list(roots)
+        reached = dict.fromkeys(roots)
+        for statement in queue:  # the list grows
+            if statement not in self._reads:
+                self._reads[statement] = list(self._find_reads(statement))
+            sources = [source for read in self._reads[statement] for source in read.sources if source not in reached]
+            reached |= dict.fromkeys(sources)
+            queue += sources
+        return reached
+
+    def _find_reads(self, statement: _Statement) -> Iterator[_Read]:
+        namespace = statement.namespace
+        for root, attributes, is_in_function in _references(statement.node):
+            # A method does not see the names of its class body.
+            scope = namespace.parent if is_in_function and namespace.parent else namespace
+            while root not in scope.values and scope.parent is not None:
+                scope = scope.parent
+            if root is not None and root in scope.values:
+                yield from _read_chain(root, attributes, scope)
+                continue
+            # The object is unknown, so it may be the model, or an instance of the statement's class.
+            for position, name in enumerate(attributes):
+                owners = [next((scope for scope in self._classes if name in scope.values), None)]
+                owners += [namespace] if namespace.owner and namespace.owner not in self._model.__mro__ else []
+                for owner in filter(None, owners):
+                    yield from _read_chain(name, attributes[position + 1 :], owner)
+
+
+@functools.lru_cache(maxsize=32)
+def constant_reads(model: type) -> ConstantReads:
+    return ConstantReads(model)
+
+
+@functools.lru_cache(maxsize=128)
+def shared_constant(model: type, declared: object) -> str | None:
+    """Return `ConstantReads.shared_constant`, which each instance of a model needs."""
+    return constant_reads(model).shared_constant(declared)
+
+
+def _read_chain(name: str, attributes: Sequence[str], namespace: _Namespace) -> Iterator[_Read]:
+    """Yield the read of a name in `namespace`, extended by as many of the `attributes` as have a constant value."""
+    if name not in namespace.values:
+        return
+    value = namespace.values[name]
+    sources = list(_definitions(name, namespace))
+    for attribute in attributes:
+        inner = _UNKNOWN
+        if _is_users(value) and not isinstance(value, enum.Enum | FunctionType):
+            with suppress(Exception):  # A property of the user's may raise anything.
+                inner = getattr(value, attribute)
+        if inner is _UNKNOWN:
+            break
+        sources += _attribute_definitions(value, attribute)
+        name = attribute if isinstance(value, ModuleType) else f"{name}.{attribute}"
+        value = inner
+    yield _Read(name, value, (*sources, *_code_of(value)))
+
+
+def _definitions(name: str, namespace: _Namespace) -> Iterator[_Statement]:
+    """Yield the statements that give `name` its value, following imports."""
+    for node in namespace.body:
+        if isinstance(node, ast.ImportFrom):
+            if (node.module or "").partition(".")[0] in COMMON_LIBRARIES and not node.level:
+                continue
+            originals = [alias.name for alias in node.names if name in (alias.asname, alias.name) or alias.name == "*"]
+            for original in originals:
+                module = _imported_module(node, namespace)
+                yield from _attribute_definitions(module, name if original == "*" else original)
+        elif name in _bound_names(node) and not isinstance(node, ast.ClassDef):
+            yield _Statement(node, namespace)
+    if namespace.parent is not None and name in namespace.parent.values:
+        # A class body may repeat a name of its module, as in `Server = Server`.
+        is_alias = namespace.parent.values[name] is namespace.values.get(name)
+        yield from _definitions(name, namespace.parent) if is_alias else ()
+
+
+def _imported_module(node: ast.ImportFrom, namespace: _Namespace) -> ModuleType | None:
+    """Return the nearest loaded file of the imported name. Quorate registers a user's module under its path."""
+    importer = Path(namespace.values.get("__file__") or "").absolute()
+    parts = tuple(filter(None, (node.module or "").split(".")))
+    if node.level:
+        parts = (*importer.parts[: -node.level], *parts)
+    files = {}
+    for module in list(sys.modules.values()):
+        file = getattr(module, "__dict__", {}).get("__file__")
+        if isinstance(file, str) and parts and parts[-1] in file and vars(module) is not namespace.values:
+            path = Path(file).absolute()
+            if (path.parent if path.stem == "__init__" else path.with_suffix("")).parts[-len(parts) :] == parts:
+                files[len(set(path.parents) & set(importer.parents))] = module
+    return files[max(files)] if files else None
+
+
+def _attribute_definitions(owner: Any, name: str) -> Iterator[_Statement]:
+    if isinstance(owner, ModuleType) and _is_users(owner) and name in vars(owner):
+        yield from _definitions(name, _module_namespace(vars(owner), getattr(owner, "__file__", None) or ""))
+    elif not isinstance(owner, ModuleType | None):
+        bases = (owner if isinstance(owner, type) else type(owner)).__mro__
+        for namespace in filter(None, (_class_namespace(base) for base in bases if name in vars(base))):
+            yield from _definitions(name, namespace)
+
+
+def _code_of(value: Any) -> Iterator[_Statement]:
+    """Yield the statements of a function or a class of the user's."""
+    if isinstance(value, FunctionType) and _is_users(value):
+        code = value.__code__
+        node = parse_file(code.co_filename).functions.get((code.co_firstlineno, code.co_name))
+        if node is not None and value.__closure__:
+            yield _Statement(node, _module_namespace(visible_names(value), code.co_filename))
+    elif isinstance(value, type):
+        for namespace in filter(None, map(_class_namespace, value.__mro__)):
+            yield from (_Statement(node, namespace) for node in namespace.body)
+
+
+def _module_namespace(values: Mapping[str, Any], path: str) -> _Namespace:
+    return _Namespace(values, parse_file(path).tree.body)
+
+
+def _class_namespace(cls: type) -> _Namespace | None:
+    """Return the namespace of a class of the user's, or None if its source is unavailable."""
+    located = find_class_def(cls) if _is_users(cls) else None
+    if located is None:
+        return None
+    path, node = located
+    values = dict(getattr(sys.modules.get(cls.__module__), "__dict__", {}))
+    for member in vars(cls).values():
+        method = getattr(member, "body", None) or getattr(member, "predicate", None) or member
+        # The closures have the constants of a function that defines the class.
+        if isinstance(method, FunctionType) and method.__code__.co_filename == path:
+            values |= visible_names(method)
+    # The default of a field is no constant.
+    fields = field_names(cls) if is_data_class(cls) else ()
+    written = {name for statement in node.body for name in _bound_names(statement)}.difference(fields)
+    attributes = {name: value for name, value in vars(cls).items() if name in written}
+    return _Namespace(attributes, node.body, cls, _module_namespace(values, path))
+
+
+@functools.lru_cache(maxsize=4096)
+def _references(statement: ast.stmt) -> list[tuple[str | None, tuple[str, ...], bool]]:
+    """Return each attribute chain that a statement reads: its root if that is a nonlocal name, its attributes, and
+    whether it is in the body of a function."""
+    references: list[tuple[str | None, tuple[str, ...], bool]] = []
+
+    def visit(node: ast.AST, local_names: frozenset[str], is_in_function: bool) -> None:
+        attributes: list[str] = []
+        while isinstance(node, ast.Attribute):
+            attributes.insert(0, node.attr)
+            node = node.value
+        is_global = isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load) and node.id not in local_names
+        if is_global or attributes:
+            references.append((getattr(node, "id", None) if is_global else None, tuple(attributes), is_in_function))
+        body: list[Any] = []
+        if isinstance(node, ast.FunctionDef | ast.Lambda):
+            body = node.body if isinstance(node.body, list) else [node.body]
+            inner = local_names | _stored_names([node.args, *body])
+            for part in body:
+                visit(part, inner, True)
+        elif isinstance(node, ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp):
+            local_names |= _stored_names([generator.target for generator in node.generators])
+        for child in ast.iter_child_nodes(node):
+            if child not in body:
+                visit(child, local_names, is_in_function)
+
+    visit(statement, frozenset(), False)
+    return list(dict.fromkeys(references))
+
+
+def _stored_names(roots: Sequence[ast.AST]) -> set[str]:
+    nodes = [node for root in roots for node in ast.walk(root)]
+    stored = {node.id for node in nodes if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)}
+    return stored | {node.arg for node in nodes if isinstance(node, ast.arg)}
+
+
+@functools.lru_cache(maxsize=4096)
+def _bound_names(statement: ast.stmt) -> set[str]:
+    """Return the names that a statement binds, and those whose objects it may change, as in `SIZES["w"] = 2`."""
+    if isinstance(statement, _DEFINITIONS):
+        return {statement.name}
+    names = set()
+    for node in ast.walk(statement):
+        is_method_call = isinstance(node, ast.Expr) and isinstance(node.value, ast.Call)
+        target: Any = node.value.func if is_method_call else node  # type: ignore[attr-defined]
+        if isinstance(getattr(node, "ctx", None), ast.Store) or (isinstance(target, ast.Attribute) and is_method_call):
+            while isinstance(target, ast.Attribute | ast.Subscript):
+                target = target.value
+            names.add(getattr(target, "id", ""))
+    return names
+
+
+def _assigns(statement: _Statement, value: object) -> bool:
+    return any(statement.namespace.values.get(name) is value for name in _bound_names(statement.node))
+
+
+def _is_users(value: Any) -> bool:
+    """Return True for a module, function or class of the user's, and for an instance of such a class."""
+    if isinstance(value, FunctionType):
+        return not is_library_path(value.__code__.co_filename)
+    if isinstance(value, ModuleType):
+        return not is_library_module(value)
+    owner = value if isinstance(value, type) else type(value)
+    is_namespace = owner is SimpleNamespace and owner is not value
+    return is_namespace or not is_library_module(sys.modules.get(owner.__module__))
+
+
+def _has_number(value: Any) -> bool:
+    """Return True for a number, a range, or a table that contains a number."""
+    if isinstance(value, dict):
+        return any(map(_has_number, [*value, *value.values()]))
+    if isinstance(value, tuple | list | set | frozenset):
+        return any(map(_has_number, value))
+    if is_data_object(value):
+        return _has_number(fields_of(value))
+    return isinstance(value, numbers.Real | range) and not isinstance(value, enum.Enum)
+
+
+def _is_quantity(value: Any) -> bool:
+    """Return True for a value from which a count can be computed: a number, or a collection through its length."""
+    return _has_number(value) or isinstance(value, tuple | list | set | frozenset | dict | enum.EnumMeta)
+
+
+def _identity(read: _Read) -> tuple[object, ...]:
+    """Return a key that is the same for all reads of a constant, under whatever name it was imported."""
+    return (read.sources[-1] if read.sources else read.name), repr(read.value) if _is_quantity(read.value) else None
