@@ -135,6 +135,8 @@ class ScenarioRestriction:
     def _translate_property(self, item: PropertyResult) -> PropertyResult:
         prop = self.originals.get(item.name)
         verdict, witness = item.verdict, item.witness
+        # Executions outside the scenario may exercise the property.
+        item = replace(item, cannot_fail=None)
         if prop is not None:
             item = replace(item, name=prop.name, doc=prop.doc)
             if isinstance(verdict, Violated) and verdict.trace.fault is None:

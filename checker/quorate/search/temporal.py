@@ -11,8 +11,8 @@ from quorate.compiler import ir
 from quorate.data.reasons.inconclusive import Interrupted, OutOfMemory, StoppedAtViolation
 from quorate.data.reasons.symmetry import FullGraphCause, FullGraphUse
 from quorate.data.reasons.trace_notes import HoldsBeforeCutoff
-from quorate.data.results import PropertyResult
-from quorate.data.verdict import Cut, Holds, Inconclusive, Verdict
+from quorate.data.results import CannotFail, PropertyResult
+from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Verdict
 from quorate.host.interrupt import allowing_abort
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -29,6 +29,13 @@ CAN_BUILD_QUOTIENT = sys.platform != "emscripten"
 def can_check_temporal(search: ExploredSpace) -> bool:
     """Return True if a search found states, and either finished or stopped at `max_states` or `max_depth`."""
     return (search.is_fully_expanded or search.is_at_limit) and bool(search.levels)
+
+
+def _without_partial_vacuity(results: list[PropertyResult]) -> list[PropertyResult]:
+    """Clear `cannot_fail` on the instances of a quantified property, such as `served(c1)`, unless all have it."""
+    # That one node starts with the token is no flaw in "every node eventually has the token".
+    exercised = {item.name.partition("(")[0] for item in results if item.cannot_fail is None}
+    return [replace(item, cannot_fail=None) if item.name.partition("(")[0] in exercised else item for item in results]
 
 
 class TemporalChecker:
@@ -53,7 +60,7 @@ class TemporalChecker:
         self._check_on_graph(search, stopped, [index for index in self._undecided if index not in self.unreduced])
         if self._undecided:
             self._check_on_full_graph(search)
-        return [self.results[index] for index in range(len(self.temporal))]
+        return _without_partial_vacuity([self.results[index] for index in range(len(self.temporal))])
 
     @property
     def _undecided(self) -> list[int]:
@@ -105,7 +112,13 @@ class TemporalChecker:
                     self.unreduced[index] = "fairness"
                     continue
                 prop, note = self.temporal[index], self._cutoff_note(verdict, stopped)
-                self.results[index] = PropertyResult(prop.name, prop.kind, verdict, prop.doc, note, fairness=fairness)
+                # The states that a stopped search did not reach may exercise the property.
+                has_passed = stopped is None and isinstance(verdict, Holds | HoldsWithinBounds)
+                cause = liveness.vacuity.get(prop.name) if has_passed else None
+                vacuity = None if cause is None else CannotFail(cause=cause, within_bounds=bool(self.cuts))
+                self.results[index] = PropertyResult(
+                    prop.name, prop.kind, verdict, prop.doc, note, fairness=fairness, cannot_fail=vacuity
+                )
         except StopAtLimit as stop:
             self._give_up(Inconclusive(stop.why), indices)
         except KeyboardInterrupt:

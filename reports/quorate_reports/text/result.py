@@ -221,9 +221,10 @@ def _success_headline(result: CheckResult) -> str:
         scope = states
     else:
         scope = f"in {_format_all_states(result.states.distinct)}"
-    vacuous = sum(prop.cannot_fail is not None for prop in holding)
-    caveat = "" if not vacuous else ", but cannot fail" if len(holding) == 1 else f", {vacuous} of them vacuously"
-    return f"{_format_passed_properties(holding or applicable)} {scope}{caveat}"
+    passed = holding or applicable
+    vacuous = sum(prop.cannot_fail is not None for prop in passed)
+    caveat = "" if not vacuous else ", but cannot fail" if len(passed) == 1 else f", {vacuous} of them vacuously"
+    return f"{_format_passed_properties(passed)} {scope}{caveat}"
 
 
 def _format_passed_properties(properties: Sequence[PropertyResult]) -> str:

@@ -38,7 +38,7 @@ def scope_lines(result: CheckResult, width: int) -> list[str]:
     if result.blocked:
         # In this case the report lists no properties.
         return list(filter(None, [_format_bounds_line(result, width)]))
-    is_vacuous = any(prop.cannot_fail for prop in result.properties)
+    is_vacuous = any(prop.cannot_fail and prop.cannot_fail.cause == "types" for prop in result.properties)
     is_reduced = result.symmetry is not None and result.symmetry.nodes
     lines = [
         "Cannot fail: vacuous, since every type-correct state satisfies it" if is_vacuous else "",

@@ -97,6 +97,14 @@ class RefinementChecker:
         source = int(np.searchsorted(graph.offsets, edge, side="right")) - 1
         return (*bfs_path(graph, source), int(graph.targets[edge])), False
 
+    def only_stutters(self) -> bool:
+        """Return True if no concrete step changes the abstract state."""
+        graph, images = self.graph, self.images
+        # Stuttering yields at most one image per initial state, so most refinements need no pass over the edges.
+        if not graph.search.level_ends or images.max() >= graph.search.level_ends[0]:
+            return False
+        return np.array_equal(images[graph.edge_sources(np.uint32)], images[graph.targets[: graph.edge_count]])
+
     @property
     def limiting_bounds(self) -> list[str]:
         """The bounds and constraints that pruned steps of the abstract model."""

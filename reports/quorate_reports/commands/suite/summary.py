@@ -191,7 +191,7 @@ def _model_labels(evidence: Sequence[PropertyEvidence]) -> dict[str, str]:
 def _not_checked(outcomes: Sequence[CheckOutcome]) -> list[str]:
     """Return the topics that the suite's author lists, preceded by progress if no check has a liveness property."""
     claims = [claim for outcome in outcomes for claim in outcome.claims]
-    has_liveness = any(claim.kind in LIVENESS_KINDS for claim in claims)
+    has_liveness = any(claim.kind in LIVENESS_KINDS and claim.can_fail for claim in claims)
     has_passed = any(claim.evidence.is_passing for claim in claims)
     topics = ["progress"] if has_passed and not has_liveness else []
     topics += [topic for outcome in outcomes for topic in outcome.check.origin.notes.not_checked]

@@ -28,7 +28,7 @@ BOUNDED_LABEL, VACUOUS_LABEL = "holds*", "cannot fail"
 MAX_SUMMARY_WIDTH = 120
 LEGEND = {
     BOUNDED_LABEL: "holds*: in every reachable state within the bounds of that configuration",
-    VACUOUS_LABEL: "cannot fail: true of every type-correct state in that configuration",
+    VACUOUS_LABEL: "cannot fail: passes vacuously in that configuration; `quorate check` explains why",
     SAMPLED: "sampled: no violation on the random walks of that configuration; other executions were not checked",
 }
 

@@ -74,7 +74,9 @@ def _model(_apart):
 def groups_in(text):
     """Return `{first word of a heading: {property: verdict}}`."""
     blocks = re.findall(r"^([A-Z][a-z]+).*(?<!:)\n((?:  .*\n)+)", text, re.MULTILINE)
-    return {title: dict(re.split(r"  +", row.strip())[:2] for row in rows.splitlines()) for title, rows in blocks}
+    # A line with a deeper indent continues the remark of the row above.
+    first_lines = {title: re.findall(r"(?m)^  (\S.*)", rows) for title, rows in blocks}
+    return {title: dict(re.split(r"  +", row)[:2] for row in rows) for title, rows in first_lines.items()}
 
 
 def test_properties_are_grouped_by_kind_one_per_line(quorate):
@@ -123,7 +125,8 @@ def test_vacuous_invariant_is_flagged_until_hint_is_followed(quorate):
     assert "cannot fail" in Path("report.html").read_text()
     properties = json.loads(quorate("check", "counter.py:Counter", "--format", "json").out)["properties"]
     flags = {prop["name"]: prop["cannot_fail"] for prop in properties}
-    assert flags == {"full": None, "small": {"unless": {"top": 3}}, "grows": None}
+    finding = {"unless": {"top": 3}, "cause": "types", "within_bounds": False}
+    assert flags == {"full": None, "small": finding, "grows": None}
     command = shlex.split(outcome.out.rpartition("quorate ")[2])
     assert "top=3" in command
     assert "cannot fail" not in quorate(*command).out
@@ -184,7 +187,7 @@ def test_a_witness_that_the_parameters_switch_off_is_not_reported_as_reached(quo
     words = ("check", "flaky.py", "-p", f"crashes={crashes}", "--no-z3")
     outcome = quorate(*words)
     assert outcome.code == 0
-    assert groups_in(outcome.out)["Reachability"] == {"after_crash": label, "before_crash": "reached"}
+    assert groups_in(outcome.out)["Reachability"] == {"after_crash": label, "before_crash": "cannot fail"}
     properties = json.loads(quorate(*words, "--format", "json").out)["properties"]
     # Baselines record the verdict, so it stays the same.
     assert [(prop["verdict"], prop["applicable"]) for prop in properties] == [("holds", crashes > 0), ("holds", True)]

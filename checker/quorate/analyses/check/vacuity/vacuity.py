@@ -1,4 +1,4 @@
-"""Find the invariants that cannot fail at a model's parameter values, and the parameters that would change that."""
+"""Find the properties that cannot fail at a model's parameter values, and the parameters that would change that."""
 
 from __future__ import annotations
 
@@ -12,9 +12,15 @@ from quorate.analyses.check.vacuity.validity import check_validity
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import QuorateError
 from quorate.data.results import CannotFail, CheckResult, PropertyResults
+from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
+from quorate.language.properties.base import Property
 from quorate.language.size_parameters import increment_sizes, size_parameters
+from quorate.search.initial_states import count_initial_choices
+
+MAX_INITIAL_CHOICES = 1000
+"""The limit on `@init` argument combinations. A search keeps only its first witness, so CPython must try them all."""
 
 
 def vacuous_invariants(
@@ -52,9 +58,24 @@ def vacuous_invariants(
 
 
 def with_vacuity(result: CheckResult, vacuous: Mapping[str, CannotFail]) -> CheckResult:
-    """Return the result with `cannot_fail` set on the given vacuous invariants. Verdicts are unchanged."""
-    properties = (replace(prop, cannot_fail=vacuous.get(prop.name)) for prop in result.properties)
+    """Return the result with `cannot_fail` set on the given vacuous properties. Verdicts are unchanged."""
+    properties = (replace(prop, cannot_fail=vacuous.get(prop.name, prop.cannot_fail)) for prop in result.properties)
     return replace(result, properties=PropertyResults(properties))
+
+
+def flag_initial_witnesses(result: CheckResult, model: Model, properties: Sequence[Property]) -> CheckResult:
+    """Return the result with `cannot_fail` set on the `@reachable` properties that every initial state satisfies."""
+    if count_initial_choices(model) > MAX_INITIAL_CHOICES:
+        return result
+    steps = list(model._interpreter.initial_transitions())
+    views = [model._interpreter.at(step.state) for step in steps if step.state is not None]
+    finding = CannotFail(cause="initial", within_bounds=any(step.cut for step in steps))
+    witnessed = {item.name for item in result.properties if item.witness is not None and item.is_applicable}
+    for prop in properties:
+        with suppress(ConditionError):
+            if prop.name in witnessed and all(condition_holds(prop, view) for view in views):
+                result = with_vacuity(result, {prop.name: finding})
+    return result
 
 
 def larger_parameters(model: Model) -> Iterator[Mapping[str, int]]:
