@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from quorate.data.reasons.liveness import LivenessObstacle
+from quorate.data.results import PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Proof, Verdict
 
@@ -31,13 +32,15 @@ class LivenessExplanation:
 
     `settled` lists the variables in the order in which they stop changing, and `progress` the fair actions that lead to
     the goal. After a failed proof, `obstacles` lists what the proof could not use, and `stuck` may hold one state,
-    possibly unreachable, in which the goal is false and no fair step changes anything.
+    possibly unreachable, in which the goal is false and no fair step changes anything. After a successful proof,
+    `vacuous` is a search result with `cannot_fail`, if the property checks nothing in any instance that was searched.
     """
 
     settled: tuple[SettledVariable, ...] = ()
     progress: tuple[str, ...] = ()
     obstacles: tuple[LivenessObstacle, ...] = ()
     stuck: Trace | None = None
+    vacuous: PropertyResult | None = None
 
 
 @dataclass(frozen=True)

@@ -102,7 +102,9 @@ class LivenessDecider:
             if findings.vacuous is None and not result.possible_failures:
                 break
         if findings.vacuous is None:
-            return result
+            # An instance that was not searched may exercise the property, so the proof keeps its verdict and its claim.
+            explanation = dataclasses.replace(result.explanation, vacuous=findings.cannot_fail)
+            return dataclasses.replace(result, explanation=explanation)
         proof = Proof("skipped")
         outcome = dataclasses.replace(result.property, verdict=findings.vacuous, proof=proof, fairness=())
         return LivenessResult(outcome)

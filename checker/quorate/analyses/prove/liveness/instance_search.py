@@ -12,7 +12,7 @@ from quorate.analyses.prove.parameterized.small_instance_check import MAX_CPU_SE
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.reasons.vacuous import PremiseNotReached
-from quorate.data.results import CheckResult
+from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Vacuous, Violated
 from quorate.host.deadline import Deadline
@@ -36,10 +36,12 @@ class SearchEffort:
 
 @dataclass(frozen=True)
 class SearchFindings:
-    """A `counterexample`, which is a lasso or a failing step, or else the reason why a proof would be `vacuous`."""
+    """A `counterexample`, which is a lasso or a failing step, or else the reason why a proof would be `vacuous`.
+    `cannot_fail` is a result of the claim if it passed vacuously in every search."""
 
     counterexample: Trace | None = None
     vacuous: Vacuous | None = None
+    cannot_fail: PropertyResult | None = None
 
 
 def search_instances(
@@ -51,10 +53,12 @@ def search_instances(
     """
     reaches_premise = claim.premise is None
     vacuous = None
+    searched: list[PropertyResult] = []
     for instance, result in _results(build, claim, varied, effort, deadline):
         # A network's capacity is a limit of the search, so a full one is a failure only at the given values.
         if isinstance(result.verdict, Violated) and (instance is build or not is_network_full(result.verdict.trace)):
             return SearchFindings(result.verdict.trace)
+        searched += [item for item in result.properties if item.kind == claim.prop.kind]
         witnesses = [item.verdict for item in result.properties if item.kind == "reachable"]
         # A quantified property says something if the premise of any of its instances can hold.
         reaches_premise |= any(isinstance(v, Holds | HoldsWithinBounds) for v in witnesses)
@@ -62,7 +66,8 @@ def search_instances(
             vacuous = result.verdict
     if claim.premise is not None and not reaches_premise:
         vacuous = Vacuous(PremiseNotReached(claim.premise.__name__))
-    return SearchFindings(vacuous=vacuous)
+    is_idle = bool(searched) and all(item.cannot_fail for item in searched)
+    return SearchFindings(vacuous=vacuous, cannot_fail=searched[-1] if is_idle else None)
 
 
 def _results(
