@@ -52,7 +52,7 @@ def _named_parts(model: Model) -> Iterator[tuple[str, Declaration]]:
         if declared in seen:
             continue
         seen.add(declared)
-        name = declared.name or place
+        name = (declared.name or place).lstrip("_")
         yield name, declared
         if isinstance(declared, Record | Tuple):
             pending += [(f"{name}.{field}", part) for field, part in declared.fields.items()]
@@ -71,10 +71,7 @@ def _limit_of(model: Model, name: str, declared: Declaration) -> ScopeLimit | No
             return ScopeLimit("nodes", declared.name or "", evaluate_constant(count, values), names, is_implied)
         case Int(lo=lo, hi=hi, is_endless=False):
             bounds = evaluate_constant(lo, values), evaluate_constant(hi, values)
-            names = _names_in(lo, hi)
-            # In `Int(-2, max_term)`, the parameter does not show the lower bound.
-            is_implied = bool(_names_in(hi)) and (bool(_names_in(lo)) or bounds[0] in (0, 1))
-            return ScopeLimit("range", name, bounds, names, is_implied)
+            return ScopeLimit("range", name, bounds, _names_in(lo, hi), is_implied=bool(_names_in(hi)))
         case Seq(max_len=length):
             names = _names_in(length)
             return ScopeLimit("capacity", name, evaluate_constant(length, values), names, bool(names))
