@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import sys
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Any
 from weakref import WeakSet
 
@@ -21,6 +21,7 @@ from quorate.language.parameter_assumptions import Assume
 from quorate.language.params import Expression, Param
 from quorate.language.properties.base import Property
 from quorate.language.python_types import find_class_records, root_declarations, with_parts
+from quorate.language.source.constants import is_assigned_in
 from quorate.language.source.locations import is_library_module
 from quorate.language.source.parse_cache import referenced_names
 from quorate.language.types.python_classes import fields_of, is_data_object
@@ -132,17 +133,21 @@ def _components(value: Any) -> Iterable[Any]:
     return fields_of(value).values() if is_data_object(value) else ()
 
 
-def _module_bindings(model: Any, wanted: list[Node | Expression]) -> Iterator[tuple[str, Any]]:
-    """Yield the global names of the `wanted` objects. The model's own module comes first, then all of the user's."""
+def _module_bindings(model: Any, wanted: list[Node | Expression]) -> list[tuple[str, Any]]:
+    """Return the global names of the `wanted` objects. A name that a module assigns precedes one that it imports, so
+    that a declaration's name does not depend on which model was loaded first."""
     own = _module_values(model.__module__)
     identities = set(map(id, wanted))
-    yield from ((name, value) for name, value in own.items() if id(value) in identities)
+    bindings = [(own, name, value) for name, value in own.items() if id(value) in identities]
+    assigned = {id(value) for values, name, value in bindings if is_assigned_in(values, name)}
     # Most expressions, such as `servers + 1`, have no name anywhere, and are not worth a search.
-    others = (value for value in wanted if isinstance(value, Node | Param) and not hasattr(model, value.name or ""))
-    identities = set(map(id, others))
-    for module in list(sys.modules.values()) if identities else ():
-        if "__file__" in getattr(module, "__dict__", {}) and not is_library_module(module):
-            yield from ((name, value) for name, value in list(vars(module).items()) if id(value) in identities)
+    foreign = {id(value) for value in wanted if isinstance(value, Node | Param)} - assigned
+    for module in list(sys.modules.values()) if foreign else ():
+        values = getattr(module, "__dict__", {})
+        if "__file__" in values and not is_library_module(module):
+            bindings += [(values, name, value) for name, value in list(values.items()) if id(value) in foreign]
+    bindings.sort(key=lambda binding: not is_assigned_in(*binding[:2]))
+    return [(name, value) for _, name, value in bindings]
 
 
 def _module_values(module: str) -> dict[str, Any]:

@@ -7,13 +7,15 @@ from typing import Any
 
 from quorate.data.proof_scope import ProofScope, ScopeLimit
 from quorate.language.actions import ActionDeclaration
-from quorate.language.collections import Seq
+from quorate.language.collections import Map, Seq
 from quorate.language.declarations import Declaration, Int, Record, Tuple
 from quorate.language.model import Model
+from quorate.language.networks import Network
 from quorate.language.node_declarations import Node, Party
 from quorate.language.params import NodeCount, Param, evaluate_constant, parameters_in
 from quorate.language.size_parameters import size_parameters
 from quorate.language.source.constants import constant_reads
+from quorate.language.versions import Version
 
 KIND_ORDER = ("constant", "nodes", "range", "capacity")
 
@@ -29,6 +31,8 @@ def fixed_limits(model: Model, free: Collection[str] = ()) -> tuple[ScopeLimit, 
     constants = constant_reads(model._meta.cls).constants
     limits = [ScopeLimit("constant", name, _constant_data(value)) for name, value in constants]
     for name, declared in _named_parts(model):
+        if isinstance(declared, Network) and isinstance(declared.late, int) and not free:
+            limits.append(ScopeLimit("constant", f"{name}.late", declared.late))
         # Such a proof treats every collection but a sequence as unbounded, and reports if it may overflow.
         is_unbounded = free and not isinstance(declared, Node | Int | Seq)
         limit = None if is_unbounded else _limit_of(model, name, declared)
@@ -56,8 +60,10 @@ def _named_parts(model: Model) -> Iterator[tuple[str, Declaration]]:
         yield name, declared
         if isinstance(declared, Record | Tuple):
             pending += [(f"{name}.{field}", part) for field, part in declared.fields.items()]
+        elif isinstance(declared, Map):
+            pending += [(f"keys of {name}", declared.key_type), (f"{name}[*]", declared.value_type)]
         else:
-            pending += [(name, part) for part in declared._parts()]
+            pending += [(f"{name}[*]" if hasattr(declared, "element") else name, part) for part in declared._parts()]
 
 
 def _limit_of(model: Model, name: str, declared: Declaration) -> ScopeLimit | None:
@@ -72,10 +78,12 @@ def _limit_of(model: Model, name: str, declared: Declaration) -> ScopeLimit | No
         case Int(lo=lo, hi=hi, is_endless=False):
             bounds = evaluate_constant(lo, values), evaluate_constant(hi, values)
             return ScopeLimit("range", name, bounds, _names_in(lo, hi), is_implied=bool(_names_in(hi)))
-        case Seq(max_len=length):
+        case Seq(max_len=length) | Version(slots=length):
             names = _names_in(length)
             return ScopeLimit("capacity", name, evaluate_constant(length, values), names, bool(names))
         case _ if capacity is not None:
+            if isinstance(declared, Network) and declared.chosen_order(model._resolver) == "fifo":
+                name += "[link]"
             names = _names_in(capacity)
             return ScopeLimit("capacity", name, model._resolver.capacity(capacity, "a capacity"), names, bool(names))
     return None

@@ -13,6 +13,8 @@ from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable
 
 MAX_LINES = 2
+MAX_TABLE_WIDTH = 60
+"""The width to which a constant table is cut. JSON has all of it."""
 
 
 def format_scope(scope: ProofScope) -> str:
@@ -42,7 +44,8 @@ def format_limit(limit: ScopeLimit) -> str:
     name = printable(limit.name)
     match limit.kind:
         case "constant":
-            return f"{name}={printable(str(limit.value))}"
+            text = printable(str(limit.value))
+            return f"{name}={text if len(text) <= MAX_TABLE_WIDTH else text[: MAX_TABLE_WIDTH - 1] + '…'}"
         case "nodes":
             return pluralize(limit.value, node_noun(name), plural_node_noun(name)) if name else f"Node({limit.value})"
         case "range":

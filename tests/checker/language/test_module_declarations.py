@@ -12,8 +12,10 @@ import pytest
 import quorate as api
 from quorate.analyses.corrections import correction_names
 from quorate.data.errors import Exit, LoadError, ParameterError
+from quorate.execution.trace_files.replay import replay_saved_trace
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
 from quorate.language.loading.finder import find_model
+from quorate.language.loading.property_selection import select_properties
 
 pytestmark = pytest.mark.never_sampled
 
@@ -108,12 +110,30 @@ def test_input_accepts_both_names(quorate, steps):
     assert json.loads(outcome.out)["states"]["distinct"] == 3
 
 
-@pytest.mark.slow
-def test_a_trace_replays_with_its_node_count(quorate):
+def test_a_trace_replays_with_its_node_count():
     spec = write_lock(TYPES, "pass")
-    quorate("check", spec, "-p", "Server=4", "--along", "give(s4, c1), give(s1, c2), ...", "--out", "out")
-    outcome = quorate("show", "out/exclusive.trace.json", "--as", "list")
-    assert "no longer" not in outcome.out + outcome.err
+    trace = api.check(find_model(spec)(Server=4)).trace
+    assert replay_saved_trace(trace, spec, None).lost_parameters == ()
+
+
+def test_an_alias_sets_the_count_of_a_shared_type():
+    source = Path(write_lock(TYPES, "pass")).read_text()
+    Path("lock.py").write_text(
+        f"{source}\nclass Other(Model):\n    Replica = Server\n    up = Set(Replica, init=set())"
+    )
+    assert len(find_model("lock.py:Other")(Replica=4).Replica) == 4
+
+
+def test_an_imported_type_keeps_the_name_of_its_definition():
+    model = load("from shared_types import Server as S\nclass Up(Model):\n    up = Set(S, init=set())")
+    assert len(model(Server=4).Server) == 4
+
+
+def test_a_quantified_property_keeps_its_name_and_accepts_its_label():
+    body = "@eventually(c=Client)\n    def enters(self, c):\n        return c in self.inside"
+    model = find_model(write_lock(TYPES, body))()
+    for name in ("enters(n2)", "enters(c2)"):
+        assert [prop.name for prop in select_properties(model, [name])] == ["enters(n2)"]
 
 
 def test_types_of_equal_size_are_distinct():
@@ -154,6 +174,15 @@ def test_a_parameter_without_self_is_never_compared_silently(quorate, guard):
     assert "self.N" in outcome.out + outcome.err
 
 
+CONFIG = """
+class Config:
+    n = 3
+
+    @property
+    def quorum(self):
+        return self.n // 2 + 1
+
+C = Config()"""
 SHARED = {
     "in a method": ("N = 3\nServer = Node(N)", "pass", "len(self.yes) <= N // 2"),
     "in a class": ("N = 3", "Server = Node(N)", "len(self.yes) <= N // 2"),
@@ -167,8 +196,17 @@ SHARED = {
     "in another file": ("from sizes import N as COUNT, Q\nServer = Node(COUNT)", "pass", "len(self.yes) <= Q"),
     "through a module": ("import sizes\nServer = Node(sizes.N)", "pass", "len(self.yes) <= sizes.Q"),
     "in a class of constants": ("class C:\n    N = 3\nServer = Node(C.N)", "pass", "len(self.yes) < C.N"),
+    "in a property": (CONFIG + "\nServer = Node(C.n)", "pass", "len(self.yes) < C.quorum"),
+    "in a computed table": (
+        "N = 3\nC = {'n': N, 'q': N // 2}\nServer = Node(C['n'])",
+        "pass",
+        "len(self.yes) < C['q']",
+    ),
+    "in a whole table": ("C = {'n': 3}\nServer = Node(C['n'])", "pass", "len(self.yes) < max(C.values())"),
 }
 UNSHARED = {
+    "assigned together": ("N, MOST = 3, 3\nServer = Node(N)", "pass", "len(self.yes) < MOST"),
+    "another entry": ("C = {'n': 3, 'most': 3}\nServer = Node(C['n'])", "pass", "len(self.yes) < C['most']"),
     "only in the count": ("N = 3\nServer = Node(N)", "pass", "len(self.yes) <= len(Server) // 2"),
     "unused constant": ("N = 3\nQ = N // 2\nServer = Node(N)", "pass", "True"),
     "local of the same name": ("N = 3\nServer = Node(N)", "pass", "all(N != s for N in self.yes)"),
@@ -194,6 +232,13 @@ def test_a_count_stays_fixed_if_other_code_reads_its_constant(case):
 @pytest.mark.parametrize("case", UNSHARED)
 def test_a_count_is_a_parameter_if_nothing_else_reads_its_constant(case):
     assert len(load_vote(*UNSHARED[case])(Server=4).Server) == 4
+
+
+@pytest.mark.parametrize("value", ["4", "any"])
+def test_the_command_line_shows_how_to_free_a_fixed_count(quorate, value):
+    load_vote(*SHARED["in a method"])
+    outcome = quorate("prove", "model.py", "-p", f"Server={value}")
+    assert "N = Param(...)" in outcome.err
 
 
 def test_a_parameter_without_any_name_is_still_an_error():

@@ -10,6 +10,8 @@ import pytest
 import quorate as api
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
+from quorate.language.scope_limits import fixed_limits
+from quorate_reports.text.proof_scope import format_limit
 
 pytestmark = pytest.mark.never_sampled
 
@@ -49,7 +51,7 @@ class Terms(Model):
     def logged(self):
         return len(self.log) == sum(self.term.values())
 """
-TERMS_LIMITS = "MAX_TERM=2, 2 servers, term in 0..2, len(log) <= 4"
+TERMS_LIMITS = "MAX_TERM=2, 2 servers, term[*] in 0..2, len(log) <= 4"
 
 
 def test_a_check_lists_its_limits_with_the_constants_first(quorate):
@@ -58,12 +60,12 @@ def test_a_check_lists_its_limits_with_the_constants_first(quorate):
 
 @pytest.mark.slow
 def test_details_and_files_add_the_limits_that_parameters_imply(quorate):
-    complete = "MAX_TERM=2, 2 servers, tries in 0..1, term in 0..2, len(log) <= 4"
+    complete = "MAX_TERM=2, 2 servers, tries in 0..1, term[*] in 0..2, len(log) <= 4"
     assert complete in flat(quorate("check", write(TERMS), "--no-z3", "-v", "--report", "report.html"))
     assert complete.replace("<", "&lt;") in Path("report.html").read_text(encoding="utf-8")
     limits = json.loads(quorate("check", "model.py", "--no-z3", "--format", "json").out)["limits"]
     assert {limit["name"]: limit["value"] for limit in limits} == {
-        "MAX_TERM": 2, "Server": 2, "term": [0, 2], "tries": [0, 1], "log": 4,
+        "MAX_TERM": 2, "Server": 2, "term[*]": [0, 2], "tries": [0, 1], "log": 4,
     }  # fmt: skip
 
 
@@ -75,6 +77,21 @@ def test_many_limits_take_two_lines_and_keep_the_nodes(quorate):
     assert len(text.splitlines()) == 2
     assert re.search(r"2 servers, \d+ more \(see -v\)", " ".join(text.split()))
     assert all(f"{name}=9" in quorate("check", "model.py", "--no-z3", "-v").out for name in names[::19])
+
+
+def test_a_limit_names_the_part_that_it_applies_to():
+    source = """
+class Parts(Model):
+    Server = Node(2)
+    Ver = Version(3)
+    Ping = Message(src=Server, dst=Server)
+    links = Network(Ping, order="fifo", capacity=1)
+    logs = Map(Int(1, 2), Seq(Int(5, 6), 4), init=())
+"""
+    assert set(map(format_limit, fixed_limits(find_model(write(source))()))) == {
+        "2 servers", "len(Ver) <= 3", "len(links[link]) <= 1",
+        "keys of logs in 1..2", "len(logs[*]) <= 4", "logs[*][*] in 5..6",
+    }  # fmt: skip
 
 
 # -- generated models, in which each number is changed in turn
@@ -89,6 +106,11 @@ DEFINITIONS = {
     "default": ("{name} = {value}\ndef get_{name}(x={name}): return x", "", "get_{name}()"),
     "table": ("{name} = {{'most': {value}}}", "", "{name}['most']"),
     "holder": ("class Holder{name}:\n    {name} = {value}", "", "Holder{name}.{name}"),
+    "object": (
+        "class Box{name}:\n    most = {value}\n{name} = Box{name}()\ndef get_{name}(box): return box.most",
+        "",
+        "get_{name}({name})",
+    ),
     "closure": (
         "def make(k):\n    def get(): return k\n    return get\nget_{name} = make({value})",
         "",
@@ -309,3 +331,11 @@ def test_an_assumption_is_suggested_only_if_it_gives_a_proof(quorate, factor, wa
     if assumption is not None:
         outcome = quorate("prove", write(f"{source}\n    valid_values = {assumption}\n"))
         assert "proved for any lease, any drift and any wait, if" in flat(outcome)
+
+
+@pytest.mark.slow
+def test_a_suggested_assumption_can_be_pasted_into_a_subclass(quorate):
+    source = LEASE.format(factor=1, wait=3) + "\nclass Derived(Lease):\n    pass\n"
+    finding = json.loads(quorate("prove", write(source) + ":Derived", "--format", "json").out)["false_elsewhere"]
+    outcome = quorate("prove", write(f"{source}    valid_values = {finding['assumption']}\n") + ":Derived")
+    assert "proved for any lease, any drift and any wait, if" in flat(outcome)

@@ -132,7 +132,8 @@ class ProofCompletion:
             with saving_queries(None):
                 result = prove(ModelBuild(assuming, self.build.cache_dir), options)
             if result and not result.tried and set(others.given) <= set(result.scope.names):
-                return replace(finding, assumption=assumption_source(assumption), confirmations=confirmations)
+                source = assumption_source(assumption, type(model))
+                return replace(finding, assumption=source, confirmations=confirmations)
         return finding
 
     # -- lemmas

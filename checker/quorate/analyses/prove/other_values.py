@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 
@@ -15,6 +16,7 @@ from quorate.data.errors import LoadError
 from quorate.data.next_steps import FalseElsewhere
 from quorate.data.trace import Trace
 from quorate.host.deadline import DeadlineExceeded
+from quorate.language.model import Model
 from quorate.language.parameter_assumptions import Assume
 from quorate.language.params import Param, evaluate_constant
 
@@ -149,6 +151,13 @@ def _slack(assumption: Assume, values: Changes) -> int:
     return int(evaluate_constant(assumption._larger, values) - evaluate_constant(assumption._smaller, values))
 
 
-def assumption_source(assumption: Assume) -> str:
-    value, relation, limit = assumption._sides
+def assumption_source(assumption: Assume, model: type[Model]) -> str:
+    """Return the text of an assumption for a model's class body, which names an inherited parameter by its class."""
+
+    def qualify(match: re.Match[str]) -> str:
+        owner = next(base for base in model.__mro__ if match[0] in vars(base))
+        # The classes that Quorate derives from a model have its name.
+        return match[0] if owner.__name__ == model.__name__ else f"{owner.__name__}.{match[0]}"
+
+    value, relation, limit = (re.sub(r"[^\W\d]\w*", qualify, str(side)) for side in assumption._sides)
     return f"Assume({value}, {'greater_than' if relation == '>' else 'at_least'}={limit})"

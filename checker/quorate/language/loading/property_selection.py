@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from quorate.data.errors import ParameterError, did_you_mean
+from quorate.data.node_names import label_of
 from quorate.language.model import Model, derive_model, with_history
 from quorate.language.properties.base import Property
 
@@ -22,6 +23,8 @@ def select_properties(model: Model, names: Sequence[str] | None, *, temporal: bo
     declared = {prop.name: prop for prop in model._meta.model_properties()}
     if names is None:
         return tuple(declared.values()) if temporal else non_temporal_properties(tuple(declared.values()))
+    by_label = {label_of(name): name for name in declared}
+    names = [name if name in declared else by_label.get(name, name) for name in names]
     # The bare name of a property template selects all of its instances, `name(...)`.
     expanded = {name: [key for key in declared if key.startswith(f"{name}(")] for name in names if name not in declared}
     names = [key for name in names for key in expanded.get(name) or [name]]

@@ -45,13 +45,21 @@ class _Statement:
     namespace: _Namespace = field(compare=False)
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class _Read:
-    """A use of a name or of an attribute chain, and the statements on which its value depends."""
+    """A use of a name with any attributes and constant keys, and the statements on which its value depends.
+
+    `path` is the same for all reads of one constant, under whatever name it was imported.
+    """
 
     name: str
     value: Any
     sources: tuple[_Statement, ...]
+    path: tuple[object, ...]
+
+    def overlaps(self, other: _Read) -> bool:
+        """Return True if both read the same constant, or one reads a part of what the other reads."""
+        return all(mine == theirs for mine, theirs in zip(self.path, other.path, strict=False))
 
 
 class ConstantReads:
@@ -69,16 +77,23 @@ class ConstantReads:
     def constants(self) -> list[tuple[str, Any]]:
         """The name and value of each number that the model reads, followed by the tables of numbers."""
         reads = [read for statement in self._statements for read in self._reads[statement] if _has_number(read.value)]
-        distinct = {(read.name, repr(read.value)): (read.name, read.value) for read in reads}
+        values = [(read.name, _printable(read.value)) for read in reads]
+        distinct = {(name, repr(value)): (name, value) for name, value in values}
         return sorted(distinct.values(), key=lambda item: not isinstance(item[1], numbers.Number))
 
     def shared_constant(self, declared: object) -> str | None:
         """Return a constant from which the object `declared` was computed, and that other code reads too."""
         roots = [statement for statement in self._statements if _assigns(statement, declared)]
         inputs = self._reachable(roots)
-        constants = {_identity(read) for statement in inputs for read in self._reads[statement]}
-        others = (read for statement in self._statements if statement not in inputs for read in self._reads[statement])
-        return next((read.name for read in others if _is_quantity(read.value) and _identity(read) in constants), None)
+        used = [read for statement in inputs for read in self._reads[statement] if _is_quantity(read.value)]
+        # In `SIZES = {"nodes": N, "quorum": N // 2}`, the entries are not independent.
+        computed = [item for item in inputs if item not in roots and any(read in used for read in self._reads[item])]
+        for statement in self._statements:
+            for read in self._reads[statement] if statement not in inputs else ():
+                is_related = any(read.overlaps(other) for other in used) or set(read.sources).intersection(computed)
+                if is_related and _is_quantity(read.value):
+                    return read.name
+        return None
 
     def _reachable(self, roots: Sequence[_Statement]) -> dict[_Statement, None]:
         queue = list(roots)
@@ -126,17 +141,40 @@ def _read_chain(name: str, attributes: Sequence[str], namespace: _Namespace) -> 
         return
     value = namespace.values[name]
     sources = list(_definitions(name, namespace))
-    for attribute in attributes:
-        inner = _UNKNOWN
-        if _is_users(value) and not isinstance(value, enum.Enum | FunctionType):
-            with suppress(Exception):  # A property of the user's may raise anything.
-                inner = getattr(value, attribute)
-        if inner is _UNKNOWN:
+    path = _origin(name, value, sources)
+    for step in attributes:
+        owner, value = value, _component(value, step)
+        if value is _UNKNOWN:
+            value = owner
             break
-        sources += _attribute_definitions(value, attribute)
-        name = attribute if isinstance(value, ModuleType) else f"{name}.{attribute}"
-        value = inner
-    yield _Read(name, value, (*sources, *_code_of(value)))
+        definitions = list(_attribute_definitions(owner, step))
+        sources += definitions
+        if isinstance(owner, ModuleType):
+            name, path = step, _origin(step, value, definitions)
+        else:
+            name += step if step.startswith("[") else f".{step}"
+            # A property may read any other attribute.
+            path += () if isinstance(getattr(type(owner), step, None), property) else (step,)
+    yield _Read(name, value, (*sources, *_code_of(value)), path)
+
+
+def _component(owner: Any, step: str) -> Any:
+    """Return an attribute of an object of the user's, or an item such as `["term"]` of a table."""
+    with suppress(Exception):  # A property of the user's may raise anything.
+        if step.startswith("["):
+            return owner[ast.literal_eval(step)[0]] if type(owner) in (dict, list, tuple) else _UNKNOWN
+        if _is_users(owner) and not isinstance(owner, enum.Enum | FunctionType):
+            return getattr(owner, step)
+    return _UNKNOWN
+
+
+def _origin(name: str, value: Any, definitions: Sequence[_Statement]) -> tuple[object, ...]:
+    """Return the last statement that defines a value, and the name that it has there."""
+    if not definitions:
+        return (name,)
+    last = definitions[-1]
+    names = sorted(bound for bound in _bound_names(last.node) if last.namespace.values.get(bound) is value)
+    return last, name if name in names or not names else names[0]
 
 
 def _definitions(name: str, namespace: _Namespace) -> Iterator[_Statement]:
@@ -225,8 +263,8 @@ def _references(statement: ast.stmt) -> list[tuple[str | None, tuple[str, ...], 
 
     def visit(node: ast.AST, local_names: frozenset[str], is_in_function: bool) -> None:
         attributes: list[str] = []
-        while isinstance(node, ast.Attribute):
-            attributes.insert(0, node.attr)
+        while isinstance(node, ast.Attribute | ast.Subscript) and (step := _constant_step(node)):
+            attributes.insert(0, step)
             node = node.value
         is_global = isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load) and node.id not in local_names
         if is_global or attributes:
@@ -245,6 +283,12 @@ def _references(statement: ast.stmt) -> list[tuple[str | None, tuple[str, ...], 
 
     visit(statement, frozenset(), False)
     return list(dict.fromkeys(references))
+
+
+def _constant_step(node: ast.Attribute | ast.Subscript) -> str | None:
+    if isinstance(node, ast.Attribute):
+        return node.attr
+    return f"[{node.slice.value!r}]" if isinstance(node.slice, ast.Constant) else None
 
 
 def _stored_names(roots: Sequence[ast.AST]) -> set[str]:
@@ -269,6 +313,12 @@ def _bound_names(statement: ast.stmt) -> set[str]:
     return names
 
 
+def is_assigned_in(module_values: Mapping[str, Any], name: str) -> bool:
+    """Return True if a module's own statements bind a name, other than by an import."""
+    statements = parse_file(module_values.get("__file__") or "").tree.body
+    return any(name in _bound_names(statement) for statement in statements)
+
+
 def _assigns(statement: _Statement, value: object) -> bool:
     return any(statement.namespace.values.get(name) is value for name in _bound_names(statement.node))
 
@@ -284,22 +334,32 @@ def _is_users(value: Any) -> bool:
     return is_namespace or not is_library_module(sys.modules.get(owner.__module__))
 
 
+def _fields(value: Any) -> Mapping[str, Any] | None:
+    """Return the fields of a dataclass, or the numeric attributes of another instance of a class of the user's."""
+    if is_data_object(value):
+        return fields_of(value)
+    if not _is_users(value) or isinstance(value, type | ModuleType | FunctionType | enum.Enum):
+        return None
+    attributes = vars(type(value)) | getattr(value, "__dict__", {})
+    return {name: item for name, item in attributes.items() if isinstance(item, numbers.Real) and name[:2] != "__"}
+
+
+def _printable(value: Any) -> Any:
+    """Replace an object by its fields, because its `repr` may show only an address."""
+    return value if is_data_object(value) else _fields(value) or value
+
+
 def _has_number(value: Any) -> bool:
     """Return True for a number, a range, or a table that contains a number."""
     if isinstance(value, dict):
         return any(map(_has_number, [*value, *value.values()]))
     if isinstance(value, tuple | list | set | frozenset):
         return any(map(_has_number, value))
-    if is_data_object(value):
-        return _has_number(fields_of(value))
+    if (fields := _fields(value)) is not None:
+        return _has_number(fields)
     return isinstance(value, numbers.Real | range) and not isinstance(value, enum.Enum)
 
 
 def _is_quantity(value: Any) -> bool:
     """Return True for a value from which a count can be computed: a number, or a collection through its length."""
     return _has_number(value) or isinstance(value, tuple | list | set | frozenset | dict | enum.EnumMeta)
-
-
-def _identity(read: _Read) -> tuple[object, ...]:
-    """Return a key that is the same for all reads of a constant, under whatever name it was imported."""
-    return (read.sources[-1] if read.sources else read.name), repr(read.value) if _is_quantity(read.value) else None
