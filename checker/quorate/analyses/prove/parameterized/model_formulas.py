@@ -128,6 +128,18 @@ class ModelFormulas:
         """The initial states: one step per `@init` method, or a single step to the declared initial values."""
         return self._encode_inits("unset")
 
+    def encode_obligations(self, goals: Iterable[int], action: int | None) -> None:
+        """Encode the queries about an action, or else the initial states, only for the axioms that this adds."""
+        steps = self.initial_steps if action is None else [self.transition(action)]
+        parts = steps if action is None else [part.step for part in self.parts(action)]
+        # A query without an encoding has no answer, so no proof depends on it.
+        for goal in goals:
+            for step in steps if self.properties[goal].is_step_invariant else parts:
+                _encoding_error(partial(self._property_after, goal, step))
+        for step in steps:
+            _encoding_error(partial(self._constraint_failures, step))
+        _encoding_error(lambda: self._constraints)
+
     def _encode_inits(self, prefix: str) -> tuple[ParameterizedStep, ...]:
         """Encode the initial steps. A variable that `@init` must set starts as an unknown whose name has `prefix`."""
         declared = []

@@ -78,6 +78,11 @@ class ModelTheory(EncodingRegistry):
         axioms = [build() for _, builders in closed for build in builders]
         return list({axiom.get_id(): axiom for axiom in axioms}.values())
 
+    def all_counting_axioms(self) -> list[Any]:
+        """Build the counting axiom of every test so far, whether or not a query needs it."""
+        axioms = [build() for _, builders in list(self._counting.values()) for build in builders]
+        return list({axiom.get_id(): axiom for axiom in axioms}.values())
+
     def exists_quorum(self, node: NodeType, threshold: IntTerm, predicate: Callable[[Any], BoolTerm]) -> BoolTerm:
         """Encode that at least `threshold` nodes satisfy `predicate`: all members of some quorum satisfy it."""
         member, is_quorum = self._declare_quorum_sort(node, threshold)

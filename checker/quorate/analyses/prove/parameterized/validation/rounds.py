@@ -1,6 +1,6 @@
 """Rounds of random samples from instances of many sizes, which are compared with CPython.
 
-They are the only check of the axioms, the initial states and the instances that are too large for the solver.
+They cover the axioms, the initial states and the instances that are too large for the solver.
 """
 
 from __future__ import annotations
@@ -38,6 +38,10 @@ LARGE_WORK_BUDGET = 600_000
 """The further budget for large instances, which a model without large constants does not use."""
 LARGE_STARTS = 12
 """The number of initial states to try in a large instance. Only a few are compared with the encoding."""
+AXIOM_BUDGET = 60_000
+"""The further budget for the axioms that only queries need."""
+AXIOMS_PER_STEP = 8
+"""The most counting axioms, and the most other such axioms, that are tested on one step."""
 STATES_PER_ROUND = 8
 STEP_ATTEMPTS, RETRY_ATTEMPTS = 12, 30
 """The number of states that a round tries when searching for an enabled step of an action."""
@@ -67,6 +71,7 @@ class SamplingRounds:
         self._step_invariants = [prop for prop in properties if prop.code.is_step_invariant]
         self._invariants = [prop for prop in properties if not prop.code.is_step_invariant]
         self._next_invariant = itertools.cycle(self._invariants)
+        self._initial_axioms = {id(axiom) for _, axiom in self.solver.theory.all_axioms()}
 
     def run(self, model: Model, seed: int) -> None:
         """Sample small instances, and then large ones. Raises EncodingMismatch."""
@@ -88,6 +93,37 @@ class SamplingRounds:
         large_random = self.comparison.random = BoundaryRandom(seed)
         self._run_large_rounds(model, large_random)
         self.comparison.random = random
+
+    def sample_query_axioms(self, model: Model, subjects: Sequence[Subject]) -> None:
+        """Sample the axioms that only queries need. A worker keeps those that it builds, so they are built again here,
+        for each pair of `subjects` of which one is to be sampled. Raises EncodingMismatch."""
+        random = self.comparison.random
+        actions = [subject for subject in subjects if isinstance(subject, ActionSubject)]
+        all_goals = [subject.index for subject in subjects if isinstance(subject, PropertySubject)]
+        goals = [prop.index for prop in (*self._invariants, *self._step_invariants)]
+        self.solver.encode_obligations(goals, None)
+        # A liveness proof has no workers.
+        for action in (action for action in actions if not action.is_for_liveness):
+            if self.comparison.interrupted():
+                raise KeyboardInterrupt
+            self.solver.encode_obligations(all_goals if action in self._actions else goals, action.index)
+        counting = [(frozenset[str](), axiom) for axiom in self.solver.theory.all_counting_axioms()]
+        others = [entry for entry in self.solver.theory.all_axioms() if id(entry[1]) not in self._initial_axioms]
+        limit = self.structure.work + AXIOM_BUDGET
+        for number, size in enumerate(ROUND_SIZES if counting or others else ()):
+            if number >= REQUIRED_ROUNDS and self.structure.work > limit:
+                return
+            instance = instance_of_size(model, list(self.solver.theory.params.symbols), size, random)
+            sampler = InstanceSampler(instance or model, random)
+            self.comparison.use(sampler)
+            for action in actions:
+                # An axiom about a property after a step mentions the step's arguments.
+                if (sample := sampler.sample_step(action.code, STEP_ATTEMPTS)) is not None:
+                    self.comparison.load_step(action.index, *sample)
+                    for axioms in filter(None, (counting, others)):
+                        chosen = random.sample(axioms, min(len(axioms), AXIOMS_PER_STEP))
+                        self.comparison.compare_axioms(sample[0], chosen)
+            self.structure.work += sampler.work
 
     def _run_large_rounds(self, model: Model, random: BoundaryRandom) -> None:
         """Run a round just beyond each constant of the model, while the budget for large instances lasts."""
