@@ -8,21 +8,34 @@ from quorate.data.errors import BUG_REPORT_HINT
 
 
 @dataclass(frozen=True)
+class InductionReach:
+    """The largest `instance` in which the second induction confirmed a proof, or None if it finished none.
+
+    `nodes` is the size of that instance's largest node type, or 0. Its initial states may have been only sampled.
+    """
+
+    instance: str | None = None
+    nodes: int = 0
+    has_all_initial_states: bool = False
+
+
+@dataclass(frozen=True)
 class ValidationCoverage:
     """The subjects of a proof, such as "action send" or "property agreement", that validation covered only in part.
 
     The solver could not decide the `undecided` ones, which were compared with Python on samples. It decided the
     `reduced` ones only in instances that are smaller than usual; each is paired with the values that were lowered, such
-    as "max_log=1".
+    as "max_log=1". Only a safety proof for any size has a `second_induction`.
     """
 
     undecided: tuple[str, ...] = ()
     reduced: tuple[tuple[str, str], ...] = ()
+    second_induction: InductionReach | None = None
 
     def __or__(self, other: ValidationCoverage) -> ValidationCoverage:
         undecided = dict.fromkeys((*self.undecided, *other.undecided))
         reduced = dict.fromkeys(pair for pair in (*self.reduced, *other.reduced) if pair[0] not in undecided)
-        return ValidationCoverage(tuple(undecided), tuple(reduced))
+        return ValidationCoverage(tuple(undecided), tuple(reduced), self.second_induction or other.second_induction)
 
 
 @dataclass(frozen=True)

@@ -19,7 +19,7 @@ from quorate.data.errors import LoadError, ParameterError
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.data.reasons.inconclusive import InconclusiveReason
 from quorate.data.results import FoundLemma
-from quorate.data.validation import ValidationCoverage
+from quorate.data.validation import InductionReach, ValidationCoverage
 from quorate.data.verdict import PROVED_STATUSES, FairAction, Induction, Preservation, Proof
 from quorate.host.cache import CacheEntry
 from quorate.host.question import UndescribableError, question_digest
@@ -135,8 +135,10 @@ class ProofCache:
         data |= {key: tuple(data[key]) for key in ("lemmas", "bounds", "possible_failures", "uncompared")}
         data["actions"] = tuple(Preservation(**action) for action in data["actions"])
         undecided, reduced = data["validation"]["undecided"], data["validation"]["reduced"]
-        data["validation"] = ValidationCoverage(tuple(undecided), tuple(map(tuple, reduced)))
         data["scope"] = _scope_from_json(data["scope"], self.build.model)
+        reach = data["validation"]["second_induction"]
+        second_induction = None if reach is None else InductionReach(**reach)
+        data["validation"] = ValidationCoverage(tuple(undecided), tuple(map(tuple, reduced)), second_induction)
         data["fairness"] = tuple(FairAction(**fair | {"per": tuple(fair["per"])}) for fair in data["fairness"])
         data["cti"] = None if data["cti"] is None else self._replay_cti(name, data["cti"])
         return Proof(**data)

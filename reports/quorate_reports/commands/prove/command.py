@@ -124,7 +124,7 @@ class ProveOptions:
     format: TextOrJson = report_format()
     verbose: bool = option(
         "-v --verbose",
-        "List all inferred lemmas, and what validation covered only in part.",
+        "List all inferred lemmas, and how much validation covered.",
         default=False,
         rerun=False,
     )

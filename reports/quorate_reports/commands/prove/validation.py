@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from quorate.data.errors import BUG_REPORT_HINT, join_names
 from quorate.data.proof_results import ProofResult
-from quorate.data.validation import Mistranslation
+from quorate.data.validation import InductionReach, Mistranslation
 
 
 def describe_mistranslation(mistranslation: Mistranslation) -> str:
@@ -32,6 +32,16 @@ def validation_remarks(result: ProofResult, *, verbose: bool) -> Iterator[str]:
         yield f"z3 validated the encoding of {_count(subjects)} only with {values}{_listing(subjects, verbose=verbose)}"
     if result.uncompared:
         yield f"Validation could not compare {join_names(result.uncompared)} with Python"
+    if verbose and (reach := result.validation.second_induction) is not None:
+        yield _describe_reach(reach)
+
+
+def _describe_reach(reach: InductionReach) -> str:
+    if reach.instance is None:
+        return "The second induction finished no instance"
+    size = f" at {reach.nodes} node{'s' * (reach.nodes > 1)}," if reach.nodes else ""
+    sampled = "" if reach.has_all_initial_states else ", on a sample of its initial states"
+    return f"The second induction confirmed the proof{size} in {reach.instance}{sampled}"
 
 
 def _count(subjects: Sequence[str]) -> str:

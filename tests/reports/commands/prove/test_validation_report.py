@@ -205,3 +205,29 @@ def test_an_edit_validates_only_what_it_changes_and_decides_nothing_else(quorate
     result = quorate("test", "--workers", 1, "--format", "json")
     assert validated == ["action acquire"]
     assert json.loads(result.out)["checks"][0]["validation"]["undecided"] == ["action release"]
+
+
+def test_the_size_of_the_second_induction_is_reported(quorate):
+    arguments = ("lock.py", "--only", "exclusive")
+    _, data = proof_data(quorate, *arguments)
+    reach = {"instance": "Lock(nodes=7, top=2)", "nodes": 7, "has_all_initial_states": True}
+    assert data["validation"]["second_induction"] == reach
+    verbose = quorate("prove", *arguments, "--workers", 1, "-v").out
+    assert "confirmed the proof at 7 nodes, in Lock(nodes=7, top=2)" in " ".join(verbose.split())
+
+
+def test_a_proof_counts_although_the_second_induction_has_no_budget(quorate, monkeypatch):
+    monkeypatch.setitem(
+        validate.validate_encoding.__kwdefaults__, "effort", validate.ValidationEffort(induction_budget=0)
+    )
+    arguments = ("lock.py", "--only", "exclusive", "-p", "nodes=any")
+    code, data = proof_data(quorate, *arguments)
+    assert (code, data["validation"]["second_induction"]["instance"]) == (0, None)
+    assert "finished no instance" in quorate("prove", *arguments, "--workers", 1, "-v").out
+
+
+def test_a_suite_reports_the_same_size_from_a_warm_cache(quorate, project):
+    (project / "quorate.toml").write_text(SUITE.format(model="lock.py") + 'properties = ["exclusive"]\n')
+    cold, warm = (json.loads(quorate("test", "--workers", 1, "--format", "json").out)["checks"][0] for _ in range(2))
+    assert cold["validation"]["second_induction"]["nodes"] == 7
+    assert warm["validation"] == cold["validation"]

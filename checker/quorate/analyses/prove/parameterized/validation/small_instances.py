@@ -1,14 +1,17 @@
-"""The small instances on which the solver and the walk compare a model's encoding."""
+"""The small instances in which validation checks a proof for any size."""
 
 from __future__ import annotations
 
 import itertools
 from collections.abc import Collection, Iterator, Mapping
+from contextlib import suppress
 
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.compiler.build import ModelBuild
+from quorate.data.errors import LoadError, ParameterError
 from quorate.language.active_assumptions import assumed_parameters, satisfies_assumptions
-from quorate.language.model import declared_parameters
+from quorate.language.model import Model, declared_parameters
+from quorate.language.types import NodeType
 
 MAX_VALUE = 7
 """The largest value that is tried in order to satisfy an `Assume`."""
@@ -25,7 +28,41 @@ def small_instance(build: ModelBuild, free: Collection[str], nodes: int, others:
 
     Only the first node type has `nodes` nodes. Further ones, such as values or keys, count as other parameters.
     """
-    model = build.model
+    return next(build.valid_instances(_closest_values(build.model, free, nodes, others)), build)
+
+
+def growing_instances(build: ModelBuild, free: Collection[str]) -> Iterator[ModelBuild]:
+    """Yield distinct instances with 4 to 7 nodes, or as close to that as the parameters `free` allow, or else `build`.
+
+    If no node count is free, all free parameters grow instead. Unlike `small_instance`, this never searches for an
+    initial state, which can take very long with seven nodes.
+    """
+    has_free_count = any(name in free for name in node_count_parameters(build.model))
+    seen = set[ModelBuild]()
+    for size in range(4 if has_free_count else 2, MAX_VALUE + 1):
+        for values in _closest_values(build.model, free, size, 2 if has_free_count else size):
+            with suppress(LoadError, ParameterError):
+                instance = build.with_parameters(values)
+                if (
+                    satisfies_assumptions(build.model, values)
+                    and not instance.model._interpreter.unfit_initial_values()
+                ):
+                    break
+        else:
+            continue
+        if instance not in seen and all(node_count(other.model) <= node_count(instance.model) for other in seen):
+            seen.add(instance)
+            yield instance
+    if not seen:
+        yield build
+
+
+def node_count(model: Model) -> int:
+    """Return the size of the model's largest node type, or 0 if it has none."""
+    return max((kind.cardinality for kind in model._meta.types.values() if isinstance(kind, NodeType)), default=0)
+
+
+def _closest_values(model: Model, free: Collection[str], nodes: int, others: int) -> list[dict[str, int]]:
     declared = declared_parameters(model)
     main_count = next((name for name in node_count_parameters(model) if name in free), None)
     allowed = {}
@@ -42,8 +79,7 @@ def small_instance(build: ModelBuild, free: Collection[str], nodes: int, others:
         if satisfies_assumptions(model, values)
     )
     only_nodes = {name: value for name, value in target.items() if name == main_count}
-    candidates = [*itertools.islice(nearby, MAX_ATTEMPTS), only_nodes]
-    return next(build.valid_instances(candidates), build)
+    return [*itertools.islice(nearby, MAX_ATTEMPTS), only_nodes]
 
 
 def _by_distance(

@@ -7,6 +7,7 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.parameterized.validation.evaluator import SampleUndecided
+from quorate.analyses.prove.queries import solver_limit
 from quorate.host.interrupt import call_abortably
 from quorate.smt.contexts import new_z3_context
 from quorate.smt.terms import BoolTerm, to_z3_bool
@@ -15,13 +16,13 @@ RLIMIT = 3_000_000
 """z3's resource limit for one query, about one second."""
 
 
-def find_model(formula: BoolTerm) -> tuple[Any | None, int]:
+def find_model(formula: BoolTerm, rlimit: int = RLIMIT) -> tuple[Any | None, int]:
     """Return a z3 model of the formula or None, and the resources used. Raises SampleUndecided at the limit."""
     # A fresh context makes z3's search independent of earlier queries.
     context = new_z3_context()
     solver = z3.SolverFor("QF_FD", ctx=context)
     # z3 would swallow Ctrl-C. An abandoned query shares its context with nothing.
-    solver.set(rlimit=RLIMIT, ctrl_c=False)
+    solver.set(rlimit=solver_limit(rlimit), ctrl_c=False)
     solver.add(to_z3_bool(formula).translate(context))
     answer = call_abortably(solver.check)
     if answer == z3.unknown:
