@@ -1,5 +1,8 @@
 """Tests for `@init` methods that assign a variable declared with `init=...`, either whole or element by element."""
 
+import itertools
+import random
+
 import pytest
 
 from quorate import Int, Map, Model, Node, Record, Set, Var, action, init, require
@@ -71,3 +74,17 @@ def test_error_names_the_uninitialized_variable_or_entry(body, told):
     assert told in text
     assert ("unassigned" if body is partly else "no value yet") in text
     assert "Unset" not in text
+
+
+def test_sampled_initial_states_use_only_the_listed_constants():
+    """Regression: a sample took any value of the argument's type, so validation withdrew a sound proof."""
+
+    class Odd(Model):
+        x = Int(0, 9, init=...)
+
+        @init(x=(1, 5, 9))
+        def start(self, x):
+            self.x = x
+
+    steps = itertools.islice(Odd().initial_transitions(random.Random(0)), 50)
+    assert {step.state.x for step in steps} == {1, 5, 9}

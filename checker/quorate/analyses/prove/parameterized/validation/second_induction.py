@@ -8,7 +8,6 @@ If it is correct, no instance therefore has a counterexample to induction (CTI),
 from __future__ import annotations
 
 import itertools
-import math
 from collections.abc import Sequence
 from contextlib import suppress
 
@@ -26,9 +25,9 @@ from quorate.compiler.ir_walk import walk_ir, write_set
 from quorate.data.errors import LoadError
 from quorate.data.validation import InductionReach
 from quorate.host.deadline import WorkLimit, WorkLimitExceeded
-from quorate.language.actions import Action
 from quorate.language.model import Model
-from quorate.language.state import State, Transition
+from quorate.language.state import State
+from quorate.search.initial_states import count_initial_choices
 from quorate.smt.encoding import symbolic_state
 from quorate.smt.terms import and_, not_, or_
 from quorate.smt.values import CannotEncode
@@ -84,14 +83,12 @@ class SecondInduction:
 
     def _check_initiation(self, model: Model) -> bool:
         """Evaluate the invariants on initial states in Python. Return True if those were all initial states."""
-        inits = {action.name: action for action in model._meta.actions if action.kind == "init"}
-        choices = sum(math.prod(kind.cardinality for kind in init.arguments.values()) for init in inits.values())
-        is_exhaustive = choices <= MAX_INITIAL_CHOICES
+        is_exhaustive = count_initial_choices(model) <= MAX_INITIAL_CHOICES
         steps = model._interpreter.initial_transitions(None if is_exhaustive else BiasedRandom(0))
         work = sum(1 for goal in self._invariants for _ in walk_ir(goal.code))
         for step in itertools.islice(steps, MAX_INITIAL_CHOICES):
             self._spend(work)
-            if step.state is None or not (is_exhaustive or _has_listed_arguments(inits[step.action], step, step.state)):
+            if step.state is None:
                 continue
             if name := self._first_false(model, self._invariants, step.state, step.state):
                 detail = f"in {model}, {name} is false in the initial state {step.state!r}"
@@ -146,11 +143,3 @@ class SecondInduction:
             if not holds_natively(self._properties[goal.index], *map(model._interpreter.at, states)):
                 return goal.code.name
         return None
-
-
-def _has_listed_arguments(init: Action, step: Transition, state: State) -> bool:
-    """Return False if a random argument is of its type, but not among the constants that `init` lists for it."""
-    drawn = step.arguments
-    return all(
-        drawn[name] in domain.values(state, init.arguments[name], drawn) for name, domain in init.contents.items()
-    )
