@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from typing import Any, overload
 
 from quorate.language.actions import Action, ActionDeclaration
+from quorate.language.constant_reads import model_constants
 from quorate.language.declarations import Declaration, Resolver
 from quorate.language.late_messages import LateBound
 from quorate.language.lemma_uses import check_uses, inherited_properties
@@ -19,7 +20,6 @@ from quorate.language.properties.base import Property
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.properties.probabilistic import MdpQuery
 from quorate.language.reserved_names import error_at
-from quorate.language.source.constants import shared_constant
 from quorate.language.types import Type, version_types
 
 
@@ -48,7 +48,7 @@ class ClassMetadata:
         for name, declared in self.cls._declarations(Declaration).items():
             if isinstance(count := getattr(declared, "n", None), NodeCount):
                 # With `Node(N)` beside `N // 2`, another size would leave the quorum as it is.
-                constant = shared_constant(self.cls, declared)
+                constant = model_constants(self.cls).shared.get(name)
                 counts[name] = count if constant is None else FixedNodeCount(count, constant)
         return counts
 

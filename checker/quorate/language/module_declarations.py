@@ -15,13 +15,13 @@ from weakref import WeakSet
 
 from quorate.language.actions import ActionDeclaration
 from quorate.language.call_graph import named_functions
+from quorate.language.constant_reads import is_assigned_in
 from quorate.language.declarations import Declaration, Record, RecordConstant, Var
 from quorate.language.node_declarations import Node
 from quorate.language.parameter_assumptions import Assume
 from quorate.language.params import Expression, Param
 from quorate.language.properties.base import Property
 from quorate.language.python_types import find_class_records, root_declarations, with_parts
-from quorate.language.source.constants import is_assigned_in
 from quorate.language.source.locations import is_library_module
 from quorate.language.source.parse_cache import referenced_names
 from quorate.language.types.python_classes import fields_of, is_data_object

@@ -57,7 +57,8 @@ class Node(Declaration):
     def _with_stored_names(self, kind: NodeType, default_prefix: str, resolver: Resolver) -> NodeType:
         """Give a type the names that traces, baselines and stored searches have for it."""
         if self.keeps_default_names:
-            kind.prefix = self.prefix or default_prefix
+            if not self.prefix and kind.prefix != default_prefix:
+                kind.prefix, kind.display_prefix = default_prefix, kind.prefix
             # Unnamed types of one size were the same type. Only the first keeps that identity.
             unnamed = [other for other in node_types(resolver.resolved_types()) if other.is_stored_unnamed]
             kind.is_stored_unnamed = all((other.n, other.symmetric) != (kind.n, kind.symmetric) for other in unnamed)

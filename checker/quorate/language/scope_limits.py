@@ -8,13 +8,13 @@ from typing import Any
 from quorate.data.proof_scope import ProofScope, ScopeLimit
 from quorate.language.actions import ActionDeclaration
 from quorate.language.collections import Map, Seq
+from quorate.language.constant_reads import model_constants
 from quorate.language.declarations import Declaration, Int, Record, Tuple
 from quorate.language.model import Model
 from quorate.language.networks import Network
 from quorate.language.node_declarations import Node, Party
 from quorate.language.params import NodeCount, Param, evaluate_constant, parameters_in
 from quorate.language.size_parameters import size_parameters
-from quorate.language.source.constants import constant_reads
 from quorate.language.versions import Version
 
 KIND_ORDER = ("constant", "nodes", "range", "capacity")
@@ -28,8 +28,7 @@ def instance_scope(model: Model) -> ProofScope:
 
 def fixed_limits(model: Model, free: Collection[str] = ()) -> tuple[ScopeLimit, ...]:
     """Return the limits of a model that remain in a proof for all values of the parameters `free`."""
-    constants = constant_reads(model._meta.cls).constants
-    limits = [ScopeLimit("constant", name, _constant_data(value)) for name, value in constants]
+    limits = [ScopeLimit("constant", name, value) for name, value in model_constants(type(model)).values]
     for name, declared in _named_parts(model):
         if isinstance(declared, Network) and isinstance(declared.late, int) and not free:
             limits.append(ScopeLimit("constant", f"{name}.late", declared.late))
@@ -39,10 +38,6 @@ def fixed_limits(model: Model, free: Collection[str] = ()) -> tuple[ScopeLimit, 
         if limit is not None and set(free).isdisjoint(limit.parameters):
             limits.append(limit)
     return tuple(sorted(dict.fromkeys(limits), key=lambda limit: KIND_ORDER.index(limit.kind)))
-
-
-def _constant_data(value: Any) -> int | str:
-    return value if isinstance(value, int) else str(value)
 
 
 def _named_parts(model: Model) -> Iterator[tuple[str, Declaration]]:

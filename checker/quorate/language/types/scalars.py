@@ -169,10 +169,11 @@ class NodeType(Type):
     is_scalar = True
     is_stored_unnamed = False
     """True if fingerprints omit the type's name, as they did up to version 1.3."""
+    display_prefix: str | None = None
+    """The prefix that reports show, if it is not `prefix`."""
 
     def __init__(self, n: int, *, symmetric: bool = True, prefix: str = "n", is_party: bool = False) -> None:
         self.n, self.symmetric, self.prefix, self.is_party = n, symmetric, prefix, is_party
-        self.display_prefix = prefix
 
     @property
     def size(self) -> int | Expression:
@@ -181,7 +182,11 @@ class NodeType(Type):
 
     def key(self) -> tuple[Any, ...]:
         # Caches are keyed by type, and must not hand out the nodes of a type that stores them under other names.
-        return (self.n, self.name, self.symmetric, *([self.prefix] if self.prefix != self.display_prefix else []))
+        return (self.n, self.name, self.symmetric, *([self.prefix] if self.display_prefix else []))
+
+    def __repr__(self) -> str:
+        # A stored search of format 1 is compared by this text.
+        return f"NodeType{(self.n, None, self.symmetric)}" if self.is_stored_unnamed else super().__repr__()
 
     @property
     def is_parametric(self) -> bool:
@@ -193,7 +198,7 @@ class NodeType(Type):
     def label(self, index: int) -> str:
         """Return the name of the node with a zero-based index."""
         number = "" if self.is_party else index + 1
-        return node_name(f"{self.prefix}{number}", f"{self.display_prefix}{number}")
+        return node_name(f"{self.prefix}{number}", f"{self.display_prefix or self.prefix}{number}")
 
     @property
     def cardinality(self) -> int:

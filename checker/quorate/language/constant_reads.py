@@ -16,8 +16,10 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import FunctionType, ModuleType, SimpleNamespace
-from typing import Any
+from typing import Any, NamedTuple
+from weakref import WeakKeyDictionary
 
+from quorate.language.node_declarations import Node
 from quorate.language.source.locations import find_class_def, is_library_module, is_library_path
 from quorate.language.source.parse_cache import parse_file
 from quorate.language.source.scopes import visible_names
@@ -62,7 +64,7 @@ class _Read:
         return all(mine == theirs for mine, theirs in zip(self.path, other.path, strict=False))
 
 
-class ConstantReads:
+class _ConstantReads:
     """The names that the statements of a model class read, directly or through other definitions."""
 
     def __init__(self, model: Any) -> None:
@@ -73,9 +75,8 @@ class ConstantReads:
         # Lemmas are only a means of proof.
         self._statements = self._reachable([root for root in roots if "lemmas" not in _bound_names(root.node)])
 
-    @functools.cached_property
     def constants(self) -> list[tuple[str, Any]]:
-        """The name and value of each number that the model reads, followed by the tables of numbers."""
+        """Return the name and value of each number that the model reads, followed by the tables of numbers."""
         reads = [read for statement in self._statements for read in self._reads[statement] if _has_number(read.value)]
         values = [(read.name, _printable(read.value)) for read in reads]
         distinct = {(name, repr(value)): (name, value) for name, value in values}
@@ -124,15 +125,27 @@ class ConstantReads:
                     yield from _read_chain(name, attributes[position + 1 :], owner)
 
 
-@functools.lru_cache(maxsize=32)
-def constant_reads(model: type) -> ConstantReads:
-    return ConstantReads(model)
+class ModelConstants(NamedTuple):
+    """The name and value of each numeric constant that a model reads. A value that is no integer is its text.
+
+    `shared` maps a node type's name to a constant from which its count is computed, and that other code reads too.
+    """
+
+    values: list[tuple[str, int | str]]
+    shared: dict[str, str | None]
 
 
-@functools.lru_cache(maxsize=128)
-def shared_constant(model: type, declared: object) -> str | None:
-    """Return `ConstantReads.shared_constant`, which each instance of a model needs."""
-    return constant_reads(model).shared_constant(declared)
+_CONSTANTS: WeakKeyDictionary[type, ModelConstants] = WeakKeyDictionary()
+"""The results by model class. They hold no object of the user's, which would outlive its module."""
+
+
+def model_constants(model: Any) -> ModelConstants:
+    if model not in _CONSTANTS:
+        reads = _ConstantReads(model)
+        values = [(name, value if isinstance(value, int) else str(value)) for name, value in reads.constants()]
+        shared = {name: reads.shared_constant(declared) for name, declared in model._declarations(Node).items()}
+        _CONSTANTS[model] = ModelConstants(values, shared)
+    return _CONSTANTS[model]
 
 
 def _read_chain(name: str, attributes: Sequence[str], namespace: _Namespace) -> Iterator[_Read]:
