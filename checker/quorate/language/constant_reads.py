@@ -10,6 +10,7 @@ import ast
 import enum
 import functools
 import numbers
+import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -142,10 +143,15 @@ _CONSTANTS: WeakKeyDictionary[type, ModelConstants] = WeakKeyDictionary()
 def model_constants(model: Any) -> ModelConstants:
     if model not in _CONSTANTS:
         reads = _ConstantReads(model)
-        values = [(name, value if isinstance(value, int) else str(value)) for name, value in reads.constants()]
+        values = [(name, value if isinstance(value, int) else _as_text(value)) for name, value in reads.constants()]
         shared = {name: reads.shared_constant(declared) for name, declared in model._declarations(Node).items()}
         _CONSTANTS[model] = ModelConstants(values, shared)
     return _CONSTANTS[model]
+
+
+def _as_text(value: Any) -> str:
+    """Format a table, and any node in it as the model writes it: `Server[0]`."""
+    return re.sub(r"NodeConstant\(type=(\w+), index=(\d+)\)", r"\1[\2]", str(value))
 
 
 def _read_chain(name: str, attributes: Sequence[str], namespace: _Namespace) -> Iterator[_Read]:

@@ -112,8 +112,8 @@ def check_to_html(
         tone=CSS_CLASSES[verdict_style(result.verdict)],
         is_violated=isinstance(result.verdict, Violated),
         searched=format_statistics(result),
+        limits=format_limits(result.scope.limits),
         notes=[
-            *filter(None, [format_limits(result.scope.limits)]),
             *reduction_lines(result),
             *describe_uncaught_errors(result.uncaught_errors),
             *(printable(describe_note(note)) for note in notes),

@@ -33,10 +33,10 @@ def validation_remarks(result: ProofResult, *, verbose: bool) -> Iterator[str]:
     if result.uncompared:
         yield f"Validation could not compare {join_names(result.uncompared)} with Python"
     if verbose and (reach := result.validation.second_induction) is not None:
-        yield _describe_reach(reach)
+        yield describe_reach(reach)
 
 
-def _describe_reach(reach: InductionReach) -> str:
+def describe_reach(reach: InductionReach) -> str:
     if reach.instance is None:
         return "The second induction finished no instance"
     size = f" at {reach.nodes} node{'s' * (reach.nodes > 1)}," if reach.nodes else ""

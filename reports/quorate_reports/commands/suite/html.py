@@ -14,6 +14,7 @@ from quorate.data.nouns import pluralize
 from quorate.data.trace import Trace
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.loading.finder import split_spec
+from quorate_reports.commands.prove.validation import describe_reach
 from quorate_reports.commands.suite.lost_proof import obligation_traces
 from quorate_reports.commands.suite.proof_sections import proof_sections
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
@@ -113,6 +114,7 @@ def render_suite_page(report: SuiteReport) -> str:
     links = {key: anchor for key, anchor in anchors.items() if anchor in linked}
     for change, section in zip(report.result.changes, changes, strict=True):
         links |= {id(check.check): section.anchor for check in change.checks}
+    reaches = [outcome.proof.validation.second_induction for outcome in report.outcomes if outcome.proof is not None]
     return render_page(
         "suite.html",
         script="report.js",
@@ -123,6 +125,7 @@ def render_suite_page(report: SuiteReport) -> str:
         totals=count_checks(report),
         summary=report.summary,
         notes=[printable(note) for note in report.notes(verbose=True)],
+        confirmations=[printable(describe_reach(reach)) for reach in reaches if reach and reach.instance],
         claim_changes=report.claim_changes,
         failures=failures,
         departures=[(printable(item.rule), _figure(item.trace)) for _, item in report.result.departures],
