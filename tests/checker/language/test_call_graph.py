@@ -1,11 +1,13 @@
 """The call graph follows every way in which a method can reach a helper, and all its users agree."""
 
+from dataclasses import dataclass
+
 import pytest
 
 from quorate import Int, Model, action, invariant, require
 from quorate.compiler.lint import undecorated_invariants
 from quorate.execution.property_read_set import variables_read
-from quorate.language.call_graph import CallGraph
+from quorate.language.call_graph import CallGraph, named_functions
 from quorate.language.referenced_names import names_used_by_actions
 
 
@@ -102,3 +104,17 @@ def test_action_uses_the_helper_behind_a_property():
 
 def test_helper_that_only_a_module_level_function_calls_is_not_reported_as_uncalled():
     assert undecorated_invariants(Counter()) == []
+
+
+def test_the_annotations_of_a_dataclass_are_no_function_of_the_model():
+    """Regression: on Python 3.14, code that runs in CPython could not name a dataclass."""
+
+    @dataclass
+    class Entry:
+        is_committed: bool
+
+    class Log(Model):
+        def entry(self):
+            return Entry(is_committed=True)
+
+    assert [function.__name__ for function in named_functions(Log, [Log.entry])] == ["entry"]
