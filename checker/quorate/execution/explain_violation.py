@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import DETAIL_PREFIX, VIOLATED_HEADING, StatePath, Trace
 from quorate.execution.causes.alternatives import MAX_ALTERNATIVES
 from quorate.execution.causes.cells import TypedCell, variable_cell
@@ -28,6 +29,13 @@ MAX_ALIGNED_CHARS = 56
 
 def with_explanation(trace: Trace, reason: Reason | None, model: Model, states: Sequence[State]) -> Trace:
     """Return the trace with its explanation, deciding cells and milestones. `states` are those of its steps."""
+    errors: list[str] = []
+    with OptionalStep("no explanation", errors.append):
+        return _explained(trace, reason, model, states)
+    return replace(trace, reasons=tuple(errors), summary="", decided_by=())
+
+
+def _explained(trace: Trace, reason: Reason | None, model: Model, states: Sequence[State]) -> Trace:
     trace, named = with_milestones(trace, reason, lambda number: model._interpreter.at(states[number]))
     if reason is None:
         return replace(trace, reasons=(), summary="", decided_by=())

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, assert_never
 
 from quorate.data.errors import Exit, QuorateError, UsageError
+from quorate.data.optional_step import OptionalStep
 from quorate.data.reasons.advice import ExpectedViolationMissed, HiddenBugWarning, SuggestedCommand, SuggestInvariant
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code, worst_verdict
@@ -134,10 +135,16 @@ class CheckCommand:
             write_details(self.page, run.result, reproduce=run.reproduce)
         else:
             options = replace(self.options, store=run.store)
-            steps = suggest_reduce(run.instance, run.result, options, self.interrupted)
-            steps += suggest_next_steps(run.instance, run.result, options, run.files)
+            steps: list[SuggestedCommand] = []
+            with self._optional_suggestion():
+                steps += suggest_reduce(run.instance, run.result, options, self.interrupted)
+            with self._optional_suggestion():
+                steps += suggest_next_steps(run.instance, run.result, options, run.files)
             write_check_report(self.page, run.result, files=run.files, notes=notes, next_steps=steps)
         return run.result.exit_code
+
+    def _optional_suggestion(self) -> OptionalStep:
+        return OptionalStep("a suggestion is missing", lambda error: self.errors.line(("note: ", DIM), error))
 
     def _write_layout_and_coverage(self, check: CheckRun, heading: str = "") -> None:
         if heading and (check.layout is not None or self.options.coverage):

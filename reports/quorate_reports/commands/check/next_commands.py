@@ -69,7 +69,8 @@ def suggest_next_steps(
             example = _example_first_step(model, has_states=result.states.distinct > 0)
             constrained = shell_command("check", replace(options, along=f"{example}, ..."), params)
             steps = [SuggestedCommand("simulate", simulate), SuggestedCommand("check along", constrained)]
-            if cause == "memory" and not any(prop.is_temporal for prop in selected_properties(model, options.only)):
+            is_temporal = any(prop.is_temporal for prop in selected_properties(model, options.only))
+            if cause == "memory" and not is_temporal and not result.is_interpreted:
                 steps.insert(0, _suggest_disk_search(options, params, "use disk", Path("levels")))
             return steps
     liveness = suggest_liveness(type(model), options.model)
@@ -83,7 +84,9 @@ def suggest_reduce(
     cause = result.verdict.cause if isinstance(result.verdict, Inconclusive) else None
     is_long = result.seconds.explore >= LONG_SEARCH_SECONDS
     is_excluded = options.reduce or options.deadlock or options.audit or options.coverage or options.along is not None
-    if is_excluded or result.trace is not None or not (is_long or cause in ("states", "time", "memory")):
+    if is_excluded or result.is_interpreted or result.trace is not None:
+        return []
+    if not (is_long or cause in ("states", "time", "memory")):
         return []
     if cause == "interrupted" or (interrupted is not None and interrupted()):
         # The analysis takes seconds on a large model.
