@@ -33,7 +33,7 @@ class PlainInterpreter(Interpreter):
         constants = self.constants
         step = self.new_step(view)
         try:
-            (body or action.body)(view, **step.arguments(action, arguments))
+            self.on_tape(action, arguments, body)(view, **step.arguments(action, arguments))
             view._working.update(step.changes())
         finally:
             constants.restore()

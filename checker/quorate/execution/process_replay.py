@@ -8,6 +8,7 @@ from typing import Any
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.execution.native_run import Execution
 from quorate.language.model import Model
+from quorate.language.picks import PickedArguments
 from quorate.language.processes.declarations import DONE, Process
 from quorate.language.state import State, Transition
 from quorate.language.types import WorkingState
@@ -38,7 +39,7 @@ class GeneratorReplay:
         self.owners = {step: name for name, process in processes.items() for step in process.steps}
         self.running: dict[tuple[str, Any], Generator[Any, Any, None]] = {}
         self.unfollowed: set[str] = set()
-        """The processes with a step that depends on shared objects. The generators run on values."""
+        """The processes with a step that picks, or depends on shared objects. The generators run on values."""
         self.view: Any = None
         """The mutable model instance that the generators receive as `self`."""
 
@@ -75,6 +76,9 @@ class GeneratorReplay:
         action = next(other for other in self.model._meta.actions if other.name == step.action)
         if not interpreter.runs_on_objects(action):
             return True
+        if isinstance(step.arguments, PickedArguments) and step.arguments.tape.chosen:
+            # The generator has no tape.
+            return False
         on_values = interpreter.run_on_values(action, step.arguments, self._state_after_receive(step, before))
         return on_values is not None and on_values.state == step.state
 

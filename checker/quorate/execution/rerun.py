@@ -67,6 +67,9 @@ def rerun(model: Model, recorded: Trace) -> Rerun:
     if recorded.fault is not None and recorded.fault.kind in RUNTIME_CHECK_FAULTS:
         # Only instrumented code detects this error, and the fallback instruments it.
         build.fallback()
+    with suppress(LoadError):
+        # Only the compiler knows which properties must be evaluated for each candidate of a pick.
+        build.fallback()
     result = replay_trace(model, recorded)
     is_compiled = isinstance(result.outcome, Still)
     if (is_compiled and not recorded.only_in) or not _has_warned_actions(build):

@@ -159,7 +159,7 @@ def test_a_map_is_a_dict_in_cpython(model):
 
 @pytest.mark.slow
 def test_the_verdict_does_not_depend_on_the_hash_seed(model, tmp_path):
-    model("first = lambda roles: next(iter(roles))\nself.x = 1 + 2 * first({Role.FOLLOWER, Role.LEADER}).value")
+    model("first = lambda roles: list(roles)[0]\nself.x = 1 + 2 * first({Role.FOLLOWER, Role.LEADER}).value")
     command = [sys.executable, "-m", "quorate", "check", "m.py", "--quiet"]
     runs = [
         subprocess.run(

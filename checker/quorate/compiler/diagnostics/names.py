@@ -133,7 +133,8 @@ def total(m):
     Entry(
         "Q111",
         "iteration over a Python set",
-        "A Python set has no defined order. Iterate over a type or a Set variable, and filter with `if`.",
+        "A Python set has no defined order. Iterate over a type or a Set variable, and filter with `if`. A pick with "
+        "`next`, `pop`, or `min` or `max` with `key=` is no mistake: CPython tries each candidate.",
         """\
 @action(i=Server, j=Server)
 def note(self, i, j):

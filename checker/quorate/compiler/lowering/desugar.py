@@ -43,6 +43,17 @@ def expand_pop(target: ast.expr, call: ast.expr, sequence: ast.expr, position: l
     return [*prelude, ast.copy_location(ast.Expr(call), call), make_assign(target, value)]
 
 
+def expand_set_pop(target: ast.expr, call: ast.expr, items: ast.expr) -> list[ast.stmt]:
+    """Expand `x = s.pop()` on a set into statements that have the same types, reads and writes."""
+    name = "the popped element"
+    loop = ast.comprehension(ast.copy_location(ast.Name(name, ast.Store()), call), items, [], 0)
+    elements = ast.copy_location(ast.GeneratorExp(ast.copy_location(ast.Name(name, ast.Load()), call), [loop]), call)
+    prelude, [value] = bind_temps([call_builtin(next, elements)])
+    discard = ast.copy_location(ast.Attribute(items, "discard", ast.Load()), call)
+    remove = ast.copy_location(ast.Call(discard, [value], []), call)
+    return [*prelude, ast.copy_location(ast.Expr(remove), call), make_assign(target, value)]
+
+
 def expand_starred(node: ast.List | ast.Tuple | ast.Set) -> ast.expr | None:
     """Rewrite `[*a, x]` as `list(a) + [x]`, and likewise for tuples and sets. Return None if no item is starred."""
     if not any(isinstance(item, ast.Starred) for item in node.elts):

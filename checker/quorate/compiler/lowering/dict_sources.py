@@ -37,6 +37,15 @@ def is_dict_expression(ctx: LoweringContext, node: ast.expr) -> bool:
     return named_dict(ctx, node) is not None or is_counter_call(ctx, node)
 
 
+def iterates_over_dict(ctx: LoweringContext, source: ast.expr) -> bool:
+    """Return True if an iterable may take its order from a local dict. CPython does not pick from a dict's keys."""
+    roots = (
+        [loop.iter for loop in source.generators] if isinstance(source, ast.GeneratorExp | ast.ListComp) else [source]
+    )
+    nodes = (node for root in roots for node in ast.walk(root) if isinstance(node, ast.expr))
+    return any(is_dict_expression(ctx, node) for node in nodes)
+
+
 def is_counter_call(ctx: LoweringContext, node: ast.expr) -> bool:
     match node:
         case ast.Call(ast.Name(root) | ast.Attribute(ast.Name(root), "Counter")) if root not in ctx.scope.names:

@@ -5,9 +5,10 @@ from __future__ import annotations
 import ast
 
 from quorate.compiler import ir
-from quorate.compiler.lowering.collections import check_iteration_order
+from quorate.compiler.lowering.collections import check_iteration_order, is_python_set, pick_error
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import ZERO
+from quorate.compiler.lowering.dict_sources import iterates_over_dict
 from quorate.compiler.lowering.functions import bind_builtin_arguments, called_builtin
 from quorate.compiler.lowering.iterators import ITERATORS
 from quorate.compiler.lowering.loops import lower_elements
@@ -20,8 +21,12 @@ def lower_next(ctx: LoweringContext, call: ast.Call, expected: Type | None) -> i
     arguments = bind_builtin_arguments(ctx, call, "next")
     source = _iterable_of(ctx, arguments["iterator"])
     loops, element = lower_elements(ctx, source)
-    for loop in loops:
-        check_iteration_order(ctx, loop.domain, source)
+    if any(is_python_set(loop.domain) for loop in loops) and not iterates_over_dict(ctx, source):
+        # Lowering goes on, so that the compiler still sees any other dependence on the order of the set.
+        ctx.record_error(pick_error(ctx, call))
+    else:
+        for loop in loops:
+            check_iteration_order(ctx, loop.domain, source)
     if "default" in arguments:
         element, default, kind = unify(ctx, element, lower_value(ctx, arguments["default"], expected), call)
         return _first_or(ctx, loops, convert(ctx, element, kind, call), convert(ctx, default, kind, call), call)

@@ -57,9 +57,7 @@ class MixedKernel(Kernel):
         self._error_site = len(self.system.sites) - 1
         constraints = [python.condition(prop) for prop in model._meta.constraints()]
         self._expanders = {
-            index: StripExpander(
-                self.system, index, python.action(action), constraints, size=self._size, fan_out=self.fan_out
-            )
+            index: StripExpander(self.system, index, python.action(action), constraints, size=self._size)
             for index, action in enumerate(self.system.actions)
             if isinstance(action, InterpretedAction)
         }

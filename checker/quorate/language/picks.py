@@ -1,0 +1,118 @@
+"""Picks from a set: `next`, `pop`, and `min` or `max` with `key=`. Python may return any of several candidates.
+
+Code that picks runs once for each sequence of decisions, its *tape*. The tape of a step travels with its arguments, so
+whatever repeats the step also repeats its picks. `runtime_hooks.py` finds the candidates.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from typing import Any, TypeVar
+
+from quorate.data.errors import LoadError
+from quorate.language.types import ModelFault
+
+T = TypeVar("T")
+MAX_RUNS = 10_000
+FEWER_PICKS = "make the pick an argument of the action, or iterate over sorted(...) if the order does not matter"
+
+
+@dataclass
+class PickTape:
+    """The index of the chosen candidate at each pick that has several, and the number of candidates there."""
+
+    chosen: list[int] = field(default_factory=list)
+    counts: list[int] = field(default_factory=list)
+    ambiguous_at: int | None = None
+    """The position of a pick that changes the value of a property, and is therefore an error."""
+
+
+def all_tapes(name: str) -> Iterator[PickTape]:
+    """Yield the tapes of the code `name`, depth first. The caller must run the code on each, which completes it."""
+    tape = PickTape()
+    for _ in range(MAX_RUNS):
+        yield tape
+        open_picks = [position for position, count in enumerate(tape.counts) if tape.chosen[position] + 1 < count]
+        if not open_picks:
+            return
+        last = open_picks[-1]
+        tape = PickTape([*tape.chosen[:last], tape.chosen[last] + 1], tape.counts[: last + 1])
+    raise LoadError(f"{name} can pick from its sets in more than {MAX_RUNS:,} ways in one state", hint=FEWER_PICKS)
+
+
+class PickedArguments(dict[str, Any]):
+    """The arguments of a step, with the tape that selects one of its outcomes."""
+
+    def __init__(self, arguments: Mapping[str, Any], tape: PickTape) -> None:
+        super().__init__(arguments)
+        self.tape = tape
+
+
+class PickRun:
+    """One run on a tape. Without a tape, a pick with several candidates fails."""
+
+    def __init__(self, tape: PickTape | None) -> None:
+        self.tape = tape
+        self.position = 0
+        self.consumers: list[tuple[Any, Any] | None] = []
+        """An entry for each `next`, `min` or `max` in progress: the set and the element that its last item is from."""
+        self._orders: dict[tuple[int, frozenset[Any]], tuple[Any, dict[Any, set[Any]]]] = {}
+
+    def first(self, source: Any, candidates: Sequence[T]) -> T:
+        """Return the candidate that comes first in the set `source`. A set keeps its order until it changes."""
+        # The entry keeps the set alive, so that no other set gets its `id`.
+        _, later = self._orders.setdefault((id(source), frozenset(source)), (source, {}))
+        preceded = set().union(*(later.get(candidate, ()) for candidate in candidates))
+        possible = [candidate for candidate in candidates if candidate not in preceded]
+        winner = possible[self.decide(len(possible))]
+        later.setdefault(winner, set())
+        for element, successors in later.items():
+            if element == winner or winner in successors:
+                successors.update(preceded, set(candidates) - {winner})
+        return winner
+
+    def decide(self, count: int) -> int:
+        """Return the index of one of `count` candidates."""
+        if count == 1:
+            return 0
+        tape = self.tape
+        if tape is None:
+            raise ModelFault("pick", f"this analysis cannot try each candidate of a pick: {FEWER_PICKS}")
+        position = self.position
+        self.position += 1
+        if position == tape.ambiguous_at:
+            raise ModelFault("pick", "the value of the property depends on which element of the set is picked")
+        if position == len(tape.chosen):
+            tape.chosen.append(0)
+            tape.counts.append(count)
+        # A step that is repeated on values may have other candidates than on plain objects.
+        tape.counts[position] = max(tape.counts[position], count)
+        return tape.chosen[position] % count
+
+
+ACTIVE_RUN: ContextVar[PickRun | None] = ContextVar("pick_run", default=None)
+"""None in code that compiles, which can share instrumented helpers with code that picks."""
+
+
+def run_on_tape(tape: PickTape | None, function: Callable[..., T], /, *arguments: Any, **keywords: Any) -> T:
+    token = ACTIVE_RUN.set(PickRun(tape))
+    try:
+        return function(*arguments, **keywords)
+    finally:
+        ACTIVE_RUN.reset(token)
+
+
+def agreed_value(name: str, evaluate: Callable[[], bool]) -> bool:
+    """Return the value that a property has for all candidates. Raise ModelFault at a pick that changes it."""
+    values = set()
+    for tape in all_tapes(name):
+        ambiguous_at = len(tape.chosen) - 1
+        values.add(run_on_tape(tape, evaluate))
+        if len(values) > 1:
+            # Failing inside the model's code gives the error its line.
+            tape.ambiguous_at = ambiguous_at
+            run_on_tape(tape, evaluate)
+    (value,) = values
+    return value
