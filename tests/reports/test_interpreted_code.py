@@ -88,7 +88,7 @@ def test_the_html_report_keeps_the_note(quorate):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "words", [["prove"], ["simulate"], ["check", "--reduce"], ["check", "--audit"], ["check", "--store", "search"]]
+    "words", [["prove"], ["check", "--reduce"], ["check", "--audit"], ["check", "--store", "search"]]
 )
 def test_a_command_that_needs_the_ir_refuses_with_the_line(quorate, words):
     run = quorate(*words, "lock.py")
@@ -148,3 +148,15 @@ def test_the_trace_of_an_endless_loop_replays(quorate):
     # The edit makes the replay import the file again, as a new process would.
     Path("lock.py").write_text(Path("lock.py").read_text() + "# Edited.\n")
     assert quorate("show", trace, "--model", "lock.py").code == Exit.MODEL_FAULT
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("value", "code"), [("true", Exit.INCONCLUSIVE), ("false", Exit.SAFETY)])
+def test_simulate_walks_like_the_compiled_twin(quorate, value, code):
+    Path("compiled.py").write_text(COMPILED)
+    words = ["-p", f"is_fixed={value}", "--seed", "1", "--walks", "40", "--depth", "9", "--format", "json"]
+    interpreted, compiled = (quorate("simulate", name, *words) for name in ("lock.py", "compiled.py"))
+    assert interpreted.code == compiled.code == code
+    assert NOTE in unwrapped(interpreted.err)
+    if code == Exit.INCONCLUSIVE:
+        assert json.loads(interpreted.out)["states"] == json.loads(compiled.out)["states"]

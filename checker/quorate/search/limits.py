@@ -2,16 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import time
+import traceback
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
+from pathlib import Path
 
 from quorate.data.errors import UsageError
 from quorate.data.reasons.inconclusive import Interrupted, LimitReached, OutOfMemory, StateCountOverflow
 from quorate.data.verdict import Inconclusive
+from quorate.host.deadline import Deadline
 from quorate.host.memory import available_memory
+from quorate.host.step_polling import STEP_POLL
+from quorate.language.source.locations import is_library_path
 
 MAX_REPRESENTED_STATES = 10**16
 """The maximum total size of all orbits in a search, so that the 64-bit step counters cannot overflow."""
+STEP_GRACE_SECONDS = 0.25
+"""The time that interpreted code gets to return after a stop, so that a search normally ends between two states."""
 
 
 @dataclass(frozen=True)
@@ -56,9 +65,52 @@ def default_memory_limit() -> int | None:
 class StopAtLimit(Exception):  # noqa: N818 - an outcome of the search, not an error
     """The exception that ends a search at a limit. `why` identifies the limit."""
 
-    def __init__(self, why: LimitReached | StateCountOverflow) -> None:
+    def __init__(self, why: LimitReached | StateCountOverflow | Interrupted) -> None:
         super().__init__(why)
         self.why = why
+
+
+class _StepAborted(BaseException):
+    """The end of interpreted code that overruns a stop. The model's code cannot catch it."""
+
+
+@contextmanager
+def limiting_steps(
+    max_time: float | None, interrupted: Callable[[], bool], start_time: Callable[[], float] | None = None
+) -> Iterator[None]:
+    """Raise StopAtLimit from a block whose interpreted code still runs after `max_time` seconds or an interrupt.
+
+    The time counts from the start of the block, or else from `start_time`, which a search moves while it compiles.
+    """
+    entered = time.perf_counter()
+    grace: Deadline | None = None
+
+    def poll() -> None:
+        nonlocal grace
+        elapsed = time.perf_counter() - (entered if start_time is None else start_time())
+        if grace is None and (interrupted() or (max_time is not None and elapsed >= max_time)):
+            grace = Deadline(STEP_GRACE_SECONDS)
+        if grace is not None and grace.is_expired:
+            raise _StepAborted
+
+    token = STEP_POLL.set(poll)
+    try:
+        yield
+    except _StepAborted as aborted:
+        running = _running_code(aborted)
+        if max_time is None or interrupted():
+            raise StopAtLimit(Interrupted(running=running)) from None
+        raise StopAtLimit(LimitReached("time", max_time, running=running)) from None
+    finally:
+        STEP_POLL.reset(token)
+
+
+def _running_code(error: BaseException) -> str:
+    """Name the outermost function of the model in a traceback, and the innermost line."""
+    frames = [(frame.f_code, line) for frame, line in traceback.walk_tb(error.__traceback__)]
+    own = [(code, line) for code, line in frames if not is_library_path(code.co_filename)] or frames
+    innermost, line = own[-1]
+    return f"{own[0][0].co_name} ({Path(innermost.co_filename).name}:{line})"
 
 
 def run_until_stopped(run: Callable[[], None]) -> Inconclusive | None:

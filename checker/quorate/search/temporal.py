@@ -19,7 +19,7 @@ from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
 from quorate.language.types import NodeType
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.limits import StopAtLimit, run_until_stopped
+from quorate.search.limits import StopAtLimit, limiting_steps, run_until_stopped
 from quorate.search.results import ExploredSpace
 
 CAN_BUILD_QUOTIENT = sys.platform != "emscripten"
@@ -57,7 +57,12 @@ class TemporalChecker:
         if search.canonicalizer is not None:
             assert search.symmetry_finder is not None
             self._find_asymmetric_properties(search.symmetry_finder.system, search.canonicalizer.nodes)
-        self._check_on_graph(search, stopped, [index for index in self._undecided if index not in self.unreduced])
+        try:
+            with limiting_steps(search.limits.max_time, search.interrupted):
+                indices = [index for index in self._undecided if index not in self.unreduced]
+                self._check_on_graph(search, stopped, indices)
+        except StopAtLimit as stop:
+            self._give_up(Inconclusive(stop.why), self._undecided)
         if self._undecided:
             self._check_on_full_graph(search)
         return _without_partial_vacuity([self.results[index] for index in range(len(self.temporal))])

@@ -16,6 +16,7 @@ from quorate.data.reasons.advice import (
     command_label,
     describe_note,
 )
+from quorate.data.reasons.inconclusive import OnlySimulated
 from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
@@ -147,8 +148,9 @@ def format_headline(result: CheckResult) -> str:
             return printable(reason[:1].upper() + reason[1:])
         case Vacuous():
             return _vacuous_headline(result)
-        case Inconclusive() if result.walks is not None:
-            return f"No violation in {format_walks(result.walks)}"
+        case Inconclusive(reason) if result.walks is not None:
+            has_own_reason = not isinstance(result.verdict.why, OnlySimulated)
+            return f"No violation in {format_walks(result.walks)}" + f"; {printable(reason)}" * has_own_reason
         case Inconclusive(reason) if result.states.depth and not distinct:
             # Bounded model checking reports a depth but no state count.
             return f"No violation in runs of up to {pluralize(result.states.depth - 1, 'step')}; {printable(reason)}"

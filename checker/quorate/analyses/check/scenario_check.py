@@ -23,7 +23,7 @@ from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.exploration import search_kernel
-from quorate.search.limits import Limits, run_until_stopped
+from quorate.search.limits import Limits, limiting_steps, run_until_stopped
 from quorate.search.options import SearchOptions
 from quorate.search.scenario_search import ScenarioRestriction
 
@@ -109,5 +109,5 @@ class ScenarioChecker:
         last = kernel.codec.encode(model._interpreter.state_from_data(trace.steps[-1].state))
         options = SearchOptions(Limits(max_time=self._seconds_left()), self.options.interrupted, threads=1)
         with closing(BreadthFirstSearch(kernel, [last], [], options)) as search:
-            run_until_stopped(search.run)
+            run_until_stopped(limiting_steps(options.limits.max_time, options.interrupted)(search.run))
             return any(violation.kind == "invariant" for violation in search.stats.violations)

@@ -5,7 +5,9 @@ from __future__ import annotations
 import random
 import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from itertools import takewhile
 from typing import TypeAlias
 
 from quorate.analyses.simulate.shrink import PackedState, WalkFailure
@@ -15,11 +17,13 @@ from quorate.compiler.ir_walk import write_set
 from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import UsageError
 from quorate.data.results import Walks
+from quorate.data.verdict import Inconclusive
 from quorate.host.interrupt import allow_abort
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.search.bfs import NO_PARENT, PROGRESS_SECONDS, BreadthFirstSearch
 from quorate.search.explosion_diagnosis import constant_variables
+from quorate.search.limits import StopAtLimit, limiting_steps
 from quorate.search.options import SearchOptions
 
 PackedPath: TypeAlias = Sequence[PackedState]
@@ -27,6 +31,8 @@ MAX_PATHS_PER_STAGE = 64
 """The maximum number of paths to each stage that are kept as starting points for further walks."""
 STAGE_BLOCK_SIZE = 128
 """The number of walks started from a stage before the starting points are updated with their results."""
+INTERPRETED_BLOCK_SIZE = 32
+"""Few enough walks in lockstep for CPython to take them to their full depth within a short time limit."""
 
 
 class RandomWalkSearch(BreadthFirstSearch):
@@ -59,9 +65,13 @@ class RandomWalkSearch(BreadthFirstSearch):
         self.seed, self.depth, self.max_walks = seed, depth, walks
         self.stages, self.stage_actions = stages, stage_actions
         self.block_size = STAGE_BLOCK_SIZE if stages else WALKS_PER_BLOCK
+        if kernel.fallback is not None:
+            self.block_size = INTERPRETED_BLOCK_SIZE
         self.random = random.Random(seed)
         self.totals = WalkResults.empty(kernel)
         self.paths: dict[int, dict[PackedState, PackedPath]] = {0: {state: [state] for state in initial}}
+        self.aborted: Inconclusive | None = None
+        """The verdict if interpreted code had to be aborted."""
         self.tracer = self._make_walker()
         self.on_walks: Callable[[Walks], None] = lambda walks: None
         self.shrink: Callable[[WalkFailure], WalkFailure] = lambda failure: failure
@@ -89,16 +99,34 @@ class RandomWalkSearch(BreadthFirstSearch):
         tally.dropped = [before + now for before, now in zip(tally.dropped, totals.dropped, strict=True)]
         if failure is not None:
             allow_abort(allowed=False)
-            failure = self.shrink(failure)
+            with suppress(StopAtLimit), limiting_steps(self.limits.max_time, self.interrupted):
+                failure = self.shrink(failure)
             tally.violations.append(failure.violation.with_state(self._store_path(failure.path)))
 
     # -- blocks of walks
 
+    def _run_interpreted(
+        self, blocks: Iterable[WalkBlock], stopped: Callable[[], bool]
+    ) -> Iterator[tuple[WalkBlock, WalkResults]]:
+        """Do the work of `WalkerPool.run_blocks` on this thread, because only one may use the interpreter."""
+        walker = self._make_walker()
+        for block in takewhile(lambda _: not stopped(), blocks):
+            try:
+                with limiting_steps(self.limits.max_time, self.interrupted, lambda: self.start_time):
+                    results = walker.run_block(block, stopped)
+            except StopAtLimit as stop:
+                self.aborted = Inconclusive(stop.why)
+                return
+            yield block, results
+            if results.failure is not None:
+                return
+
     def _run_blocks(self) -> Iterator[tuple[WalkBlock, WalkResults]]:
         numbers = iter(range(0, sys.maxsize if self.max_walks is None else self.max_walks, self.block_size))
-        pool = WalkerPool(self._make_walker, self.threads)
+        is_compiled = self.kernel.fallback is None
+        run_blocks = WalkerPool(self._make_walker, self.threads).run_blocks if is_compiled else self._run_interpreted
         if not self.stages:
-            yield from pool.run_blocks((self._make_block(number, 0) for number in numbers), self._should_stop)
+            yield from run_blocks((self._make_block(number, 0) for number in numbers), self._should_stop)
             return
         while not self._should_stop():
             blocks = [
@@ -107,7 +135,7 @@ class RandomWalkSearch(BreadthFirstSearch):
             if not blocks:
                 return
             reached: list[tuple[int, PackedPath]] = []
-            for block, results in pool.run_blocks(blocks, self._should_stop):
+            for block, results in run_blocks(blocks, self._should_stop):
                 yield block, results
                 if results.failure is not None:
                     return
@@ -176,7 +204,7 @@ class RandomWalkSearch(BreadthFirstSearch):
         first step, another walk might find something new."""
         totals = self.totals
         has_ended = not self.initial or totals.ended or any(totals.cuts) or any(totals.dropped)
-        return totals.failure is None and not any(totals.counts) and bool(has_ended)
+        return totals.failure is None and self.aborted is None and not any(totals.counts) and bool(has_ended)
 
     @property
     def generated(self) -> int:

@@ -22,6 +22,7 @@ from quorate.search.options import SearchOptions
 PackedState = tuple[int, ...]
 MAX_SHORTCUT_STATES = 20_000
 """The state limit of each local search for a shortcut."""
+MAX_INTERPRETED_SHORTCUT_STATES = 2_000
 MAX_REPLAY_STEPS = 3_000
 """The budget of steps replayed in native Python to find out which steps are needed."""
 
@@ -52,7 +53,8 @@ def _shrink_by_shortcuts(kernel: Kernel, failure: WalkFailure, deadlock: bool) -
     prefix: list[PackedState] = []
     rest = failure.path
     while True:
-        limits = Limits(max_states=MAX_SHORTCUT_STATES, max_depth=len(rest) + 1)
+        max_states = MAX_SHORTCUT_STATES if kernel.fallback is None else MAX_INTERPRETED_SHORTCUT_STATES
+        limits = Limits(max_states=max_states, max_depth=len(rest) + 1)
         options = SearchOptions(limits, deadlock=deadlock, threads=1)
         with closing(BreadthFirstSearch(kernel, [rest[0]], [], options)) as search:
             with suppress(StopAtLimit):

@@ -14,7 +14,6 @@ from pathlib import Path
 
 from quorate.analyses.simulate.random_search import RandomWalkSearch
 from quorate.analyses.simulate.shrink import shrink_failure
-from quorate.codegen.kernel import kernel_for_build
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.reasons.inconclusive import NeedsExhaustiveSearch, OnlySimulated
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Walks
@@ -24,6 +23,7 @@ from quorate.language.generated_steps import with_lock_cycle_check
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.state import Transition
+from quorate.search.exploration import search_kernel
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits
 from quorate.search.options import SearchOptions
@@ -86,7 +86,9 @@ def simulate(
         model = build.model
     chosen = with_lock_cycle_check(model, chosen, deadlock=deadlock)
     with stop_signal(interrupted) as stop:
-        kernel = build.cached(kernel_for_build, chosen)
+        kernel = search_kernel(build, chosen)
+        if kernel.fallback is not None:
+            threads = 1
         compiled = time.perf_counter()
         seed = random.randrange(SEED_RANGE) if seed is None else seed
         starts = enumerate_initial_states(model, kernel, limits, stop, _sample_initial_transitions(model, seed))
@@ -107,8 +109,8 @@ def simulate(
         with closing(search):
             search.run()
             stats = search.walk_statistics(time.perf_counter() - search.start_time)
-            stopped = None
-            if not search.is_fully_expanded:
+            stopped = search.aborted if starts.states else starts.stopped
+            if stopped is None and not search.is_fully_expanded:
                 stopped = Inconclusive(OnlySimulated(stats.count, stats.longest, is_interrupted=stop()))
             builder = CheckResultBuilder(model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir)
             builder.with_advice = not stop()

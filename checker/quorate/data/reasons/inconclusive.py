@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.fieldless import Fieldless
@@ -15,19 +15,22 @@ StopCause: TypeAlias = Literal["interrupted", "states", "depth", "time", "memory
 
 @dataclass(frozen=True)
 class Interrupted:
-    """An interruption by Ctrl-C or by the caller. `at_start` means during the enumeration of initial states."""
+    """An interruption by Ctrl-C or by the caller. `at_start` means during the enumeration of initial states.
+    `running` is the name and the line of any interpreted code that had to be aborted."""
 
     at_start: bool = False
+    running: str | None = None
 
 
 @dataclass(frozen=True)
 class LimitReached:
     """A limit of `most` states, BFS levels, seconds or bytes that stopped a check. `at` is the phase: initial states,
-    search, building the transition graph for temporal properties, or `--audit`."""
+    search, building the transition graph for temporal properties, or `--audit`. `running` is as in `Interrupted`."""
 
     limit: LimitKind
     most: float
     at: Literal["start", "search", "graph", "audit"] = "search"
+    running: str | None = None
 
 
 @dataclass(frozen=True)
@@ -178,6 +181,8 @@ def stop_cause(reason: InconclusiveReason) -> StopCause:
 
 def describe_reason(reason: InconclusiveReason) -> str:
     match reason:
+        case Interrupted(running=str(running)) | LimitReached(running=str(running)):
+            return f"{describe_reason(replace(reason, running=None))} while {running} was running"
         case Interrupted(at_start):
             return "interrupted while enumerating initial states" if at_start else "interrupted"
         case LimitReached():

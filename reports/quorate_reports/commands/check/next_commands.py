@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
@@ -22,6 +23,7 @@ from quorate.language.loading.property_selection import select_properties
 from quorate.language.params import constant_to_data
 from quorate.language.properties.base import Property
 from quorate.language.size_parameters import increment_sizes, size_parameters
+from quorate.search.limits import StopAtLimit, limiting_steps
 from quorate_reports.cli.options import (
     MODEL_HELP,
     along_option,
@@ -146,7 +148,10 @@ def _example_first_step(model: Model, *, has_states: bool) -> str:
         if action.kind != "init"
         for choice in islice(interpreter.choices(action, state), MAX_EXAMPLE_CHOICES)
     )
-    step = next((step for step in attempts if step is not None and step.state is not None), None)
+    step = None
+    # The search may have stopped in a step that never returns.
+    with suppress(StopAtLimit), limiting_steps(0, lambda: False):
+        step = next((step for step in attempts if step is not None and step.state is not None), None)
     if step is None:
         return next(action.name for action in model._meta.actions if action.kind != "init")
     arguments = ", ".join(show_value(value) for value in step.arguments.values())

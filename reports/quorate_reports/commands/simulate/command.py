@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 import quorate
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, UsageError
 from quorate.data.quantities import parse_count, parse_seconds
 from quorate.data.reasons.advice import HiddenBugWarning, SuggestedCommand
@@ -18,7 +19,8 @@ from quorate.data.verdict import Vacuous, Violated
 from quorate.execution.trace_files.trace_model_lookup import trace_source
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.parameter_sweeps import parse_parameters
-from quorate.language.loading.property_selection import with_selected_lemmas
+from quorate.language.loading.property_selection import select_properties, with_selected_lemmas
+from quorate_reports.cli.interpreted_note import announce_interpreted_code
 from quorate_reports.cli.options import (
     ENGINE,
     LIMITS,
@@ -93,10 +95,13 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
     if points.swept:
         raise UsageError("simulate does not support a parameter sweep", hint="give each parameter one value")
     instance = with_selected_lemmas(model(**points.points[0]), options.only)
+    build = ModelBuild(instance)
+    if not options.quiet:
+        announce_interpreted_code(errors, build, select_properties(instance, options.only or None, temporal=False))
     progress = ProgressLine(sys.stderr, width=errors.width)
     try:
         result = quorate.simulate(
-            instance,
+            build,
             properties=options.only or None,
             seed=options.seed,
             depth=options.depth,
