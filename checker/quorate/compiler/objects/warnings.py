@@ -1,4 +1,4 @@
-"""Warnings Q910 and Q912, for the places where a copy behaves differently from Python's shared object."""
+"""Warnings where the state differs from Python's objects: a copy (Q910, Q912), and a Map used as a dict (Q913)."""
 
 from __future__ import annotations
 
@@ -37,7 +37,15 @@ def object_warnings(model: Any) -> tuple[Diagnostic, ...]:
                 warning = _missed_write_warning(copied, sees_write=sees_write, stays_shared=missed.origin in sharing)
                 warnings.setdefault(missed.origin, warning)
     of_abstract = {item.span: item for other in findings.abstract_models.values() for item in object_warnings(other)}
-    return tuple(sorted((of_abstract | sharing | warnings).values(), key=source_order))
+    lengths = map(_length_warning, findings.constant_lengths)
+    return tuple(sorted([*(of_abstract | sharing | warnings).values(), *lengths], key=source_order))
+
+
+def _length_warning(mapping: Span) -> Diagnostic:
+    name = mapping.text()
+    message = f"len({name}) in line {mapping.line} is constant: a Map has every key, even one whose value is None"
+    hint = f"write sum(v is not None for v in {name}.values()); to count all keys, take len() of their type"
+    return Diagnostic("Q913", message, mapping, hint, "warning")
 
 
 # -- within a step
