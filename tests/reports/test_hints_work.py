@@ -171,8 +171,9 @@ def test_mend_refuses_what_no_source_edit_can_repair(body, name, is_accepted, lo
 
 
 def test_hint_fixes_network_overflow(load):
-    assert "larger capacity=, or bound the search with within(...)" in verdict_of(load(FLOOD)).trace.fault.message
-    bounded = FLOOD.replace("self.network.send", "within(len(self.network) < 1); self.network.send")
+    message = verdict_of(load(FLOOD)).trace.fault.message
+    bound = re.search("larger capacity=, or bound the search with (.*) above the send", message)[1]
+    bounded = FLOOD.replace("self.network.send", f"{bound}; self.network.send")
     assert verdict_of(load(bounded)).name == "holds within bounds"
 
 

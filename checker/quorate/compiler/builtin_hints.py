@@ -90,8 +90,8 @@ METHOD_HINTS: dict[type[Type], dict[str, str]] = {
         "copy": "write list({s})",
     },
     MapType: {
-        "get": "a Map contains every key, so a default never applies: write {s}[{x}]",
-        "setdefault": "a Map contains every key: write {s}[{x}]",
+        "get": "a Map contains every key, so a default never applies: write {s}[{x}], and test it if it can be None",
+        "setdefault": "a Map contains every key: write {s}[{x}], after assigning the default if that entry is None",
         "pop": "a Map contains every key: write {s}[{x}] = None, with the value type T | None",
         "clear": "write {s} = dict.fromkeys({s}, ...)",
         "update": "write {s}[key] = value for each key",

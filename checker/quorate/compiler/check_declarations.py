@@ -16,17 +16,20 @@ from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Diagnostic, Span, did_you_mean
 from quorate.language.actions import Action
 from quorate.language.call_graph import definition_tree
+from quorate.language.declaration_hints import MISSING_KEYS_HINT
 from quorate.language.history.effects import reads_history
 from quorate.language.initial_value_hints import suggest_init
 from quorate.language.model import Model, user_classes
 from quorate.language.properties.base import Property
 from quorate.language.source.locations import (
+    attributes_used_in_classes,
     find_declaration,
     find_redefined_class,
     names_read_in_classes,
     redefined_methods,
 )
 from quorate.language.types import BagType, BoolType, MapType, NodeType, OptionType, SeqType, SetType, Type
+from quorate.language.types.maps import MISSING_KEY
 
 
 def declaration_span(model: Model, name: str) -> Span | None:
@@ -88,7 +91,7 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
     for name, message in model._interpreter.unfit_initial_values().items():
         declared = find_declaration(type(model), name)
         span = None if declared is None else declared.keyword_span("init")
-        hint = _initial_value_hint(model, name)
+        hint = _initial_value_hint(model, name) or (MISSING_KEYS_HINT if MISSING_KEY in message else None)
         yield Diagnostic("Q006", f"the init= of {name} does not fit its type: {message}", span, hint)
     for owner in user_classes(type(model)):
         for name, span in redefined_methods(owner):
@@ -124,7 +127,9 @@ def missing_init_warnings(model: Model, skipped: Collection[str] = ()) -> Iterat
         and isinstance(kind, MapType | SetType | SeqType | BagType | OptionType)
         and kind.name == name
     }
-    used = names_read_in_classes(user_classes(type(model))) if collections else set()
+    classes = user_classes(type(model)) if collections else []
+    # A method can use a type as a collection, so only a capital letter tells it from a variable that lacks `init=`.
+    used = names_read_in_classes(classes) | {name for name in attributes_used_in_classes(classes) if name[0].isupper()}
     for name, declared in collections.items():
         if declared is not None and declared.value is not None and name not in used:
             message = f"{name} has no init=, so it declares an unused type, not a state variable"
@@ -152,7 +157,10 @@ def _initial_value_hint(model: Model, name: str) -> str | None:
         empty = {SetType: "set()", SeqType: "()", BagType: "()", BoolType: "False", OptionType: "None"}.get(
             type(kind.value_type), "0"
         )
-        return f"init= may be one value for every key, such as init={empty}"
+        return f"init= may be one value for every key, such as init={empty}; {MISSING_KEYS_HINT}"
+    if init is None and not isinstance(kind, NodeType):
+        element = kind.value_type if isinstance(kind, MapType) else kind
+        return f"to allow None, write {element.describe()} | None in place of {element.describe()}"
     if isinstance(kind, SetType) and model._declared[name].init == {}:
         return "write set(): Python reads {} as a dict"
     if isinstance(kind, NodeType):

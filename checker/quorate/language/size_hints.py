@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import ast
 import copy
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
 
 from quorate.data.errors import Span
 from quorate.language.source.locations import calling_span, find_declaration, node_span
@@ -77,9 +78,16 @@ def hint_for_unbounded_int(model: type, name: str) -> str:
     for statement in _declarations_used_by(model, name):
         unbounded = [call for call in _calls_of(statement, "Int") if not call.args and not _keyword_value(call, "lo")]
         if unbounded:
-            source = _unparse(statement, {call: ast.Call(call.func, bounds, call.keywords) for call in unbounded})
+            source = unparse_with(statement, {call: ast.Call(call.func, bounds, call.keywords) for call in unbounded})
             return f"write {source}, with your own numbers for {meaning}"
     return f"write Int(lo, hi), with {meaning}"
+
+
+def link_length(model: type, network: str, messages: Iterable[Any], src: str, dst: str) -> str:
+    """Return the source of the number of messages on a link of a network that carries the types `messages`."""
+    names = [f"self.{kind.name}" if hasattr(model, kind.name) else kind.name for kind in messages]
+    is_on_link = f"queued.src == {src} and queued.dst == {dst}"
+    return " + ".join(f"sum({is_on_link} for queued in {network}.of({name}))" for name in names)
 
 
 def _hint(declaration: str, source: str | None, meaning: str | None) -> str:
@@ -95,11 +103,11 @@ def _with_size(root: ast.AST, call: ast.Call, declaration: str) -> str:
     needed = _initial_integers(root) if declaration == "Timer" else lengths
     size = ast.keyword(keyword, ast.Constant(max([EXAMPLE_SIZE, *needed])))
     others = [other for other in call.keywords if other.arg != keyword]
-    return _unparse(root, {call: ast.Call(call.func, call.args, [*others, size])})
+    return unparse_with(root, {call: ast.Call(call.func, call.args, [*others, size])})
 
 
-def _unparse(root: ast.AST, replacements: dict[ast.Call, ast.Call]) -> str:
-    """Return the source of `root` on one line, with some calls replaced."""
+def unparse_with(root: ast.AST, replacements: Mapping[Any, ast.expr]) -> str:
+    """Return the source of `root` on one line, with some nodes replaced."""
     # The tree is shared, so it is copied. `deepcopy` takes an entry of its memo for the finished copy of a node.
     source = ast.unparse(copy.deepcopy(root, {id(old): new for old, new in replacements.items()}))
     # Unlike most users, `unparse` prefers single quotes.
@@ -125,7 +133,11 @@ def _initial_nodes(root: ast.AST) -> Iterator[ast.AST]:
 
 
 def _initial_integers(root: ast.AST) -> Iterator[int]:
-    for node in _initial_nodes(root):
+    return integers_in(_initial_nodes(root))
+
+
+def integers_in(nodes: Iterable[ast.AST]) -> Iterator[int]:
+    for node in nodes:
         match node:
             case ast.Constant(int(value)):
                 yield int(value)

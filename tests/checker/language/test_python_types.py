@@ -165,7 +165,7 @@ def test_a_module_level_type_keeps_its_name_in_a_var(load):
 
 @pytest.mark.parametrize(
     ("annotation", "hint"),
-    [("int", "write value: Annotated[int, Int(lo, hi)]"), ("list[bool]", "write value: Annotated[list, Seq(")],
+    [("int", "write value: Annotated[int, Int(0, 4)]"), ("list[bool]", "write value: Annotated[list[bool], Seq(")],
 )
 def test_a_missing_bound_shows_the_declaration(load, annotation, hint):
     with pytest.raises(LoadError) as refusal:

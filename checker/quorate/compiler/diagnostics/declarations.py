@@ -50,7 +50,7 @@ class Counter(Model):
     Entry(
         "Q005",
         "string or float type",
-        "Replace strings with Enum members, and scale fractions to integers.",
+        "List the strings in a `Literal`, and scale fractions to integers.",
         """\
 class Door(Model):
     Name = Record(text=str)

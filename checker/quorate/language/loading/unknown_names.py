@@ -17,6 +17,7 @@ from typing import Any
 from quorate.data.errors import Diagnostic, Span, UsageError
 from quorate.language.declaration_hints import hint_for_foreign_name, hint_for_missing_export
 from quorate.language.keyword_hints import CalleeKeywords
+from quorate.language.loading.unbounded_types import TYPED_CALLS, UnboundedTypeScan
 from quorate.language.source.locations import node_span
 from quorate.language.source.parse_cache import parse_file
 
@@ -25,7 +26,7 @@ Function = ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda
 
 
 def with_unknown_names(failure: Diagnostic) -> tuple[Diagnostic, ...]:
-    """Return the error that stopped a file from loading and the file's unknown names and keywords, in source order."""
+    """Return the error that stopped a file from loading and those that a scan of the file finds, in source order."""
     if failure.span is None:
         return (failure,)
     try:
@@ -35,10 +36,15 @@ def with_unknown_names(failure: Diagnostic) -> tuple[Diagnostic, ...]:
     # The file may catch the errors of a `try` body on purpose, for example to support several versions of Quorate.
     attempts = [statement for node in ast.walk(tree) if isinstance(node, ast.Try) for statement in node.body]
     guarded = [node_span(statement, failure.span.path) for statement in attempts]
-    candidates = dict.fromkeys(_FileScan(tree, failure.span.path).errors())
+    scan = _FileScan(tree, failure.span.path)
+    unbounded = scan.unbounded_types()
+    candidates = dict.fromkeys([*scan.errors(), *(error for group in unbounded.values() for error in group)])
     errors = [error for error in candidates if not any(_contains(span, error.span) for span in guarded)]
     # An error of the scan inside the failed expression or import is the cause of the failure, and explains it better.
-    if not any(_contains(failure.span, error.span) for error in errors):
+    is_explained = any(_contains(failure.span, error.span) for error in errors)
+    if failure.code in ("Q003", "Q004", "Q005"):
+        is_explained |= any(_contains(span, failure.span) and {*group} & {*errors} for span, group in unbounded.items())
+    if not is_explained:
         errors.append(failure)
     return tuple(sorted(errors, key=lambda error: (error.span.line, error.span.column) if error.span else (0, 0)))
 
@@ -91,6 +97,14 @@ class _FileScan:
         if not self.has_other_star_import:
             yield from self._undefined_guesses()
             yield from self._unknown_keywords()
+
+    def unbounded_types(self) -> dict[Span, list[Diagnostic]]:
+        """Return the errors for the unbounded types of each outermost declaration or decorator, by its span."""
+        calls = [node for node in self.load_time_nodes if isinstance(node, ast.Call)]
+        typed = [call for call in calls if getattr(self._callee(call.func), "__name__", None) in TYPED_CALLS]
+        nested = {part for call in typed for part in ast.walk(call) if part is not call}
+        scan = UnboundedTypeScan(self.tree, self.path, self.load_time_nodes, {*self.imported, *self.rebound})
+        return {node_span(call, self.path): list(scan.errors(call)) for call in typed if call not in nested}
 
     # -- names
 
