@@ -6,7 +6,7 @@ import ast
 import math
 
 from quorate.compiler import ir
-from quorate.compiler.lowering.coercion import BOOL, non_optional
+from quorate.compiler.lowering.coercion import BOOL, non_optional, shared_strings
 from quorate.compiler.lowering.conditions import negate
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import with_prelude
@@ -57,6 +57,8 @@ def _compare_pair(ctx: LoweringContext, left: ast.expr, op: ast.cmpop, right: as
         # Only a mutable dataclass has an identity in the state: its location.
         is_object = is_mutable_class(getattr(non_optional(first.type), "python_class", None))
         raise ctx.unsupported(node, "`is` between values", "write == or !=", "Q109", is_limit=is_object)
+    if isinstance(op, ast.Is | ast.IsNot) and shared_strings(non_optional(first.type), non_optional(second.type)):
+        raise ctx.unsupported(node, "`is` between strings", "write == or !=", "Q109")
     if isinstance(op, ast.Eq | ast.Is):
         return equals(ctx, first, second, node)
     if isinstance(op, ast.NotEq | ast.IsNot):

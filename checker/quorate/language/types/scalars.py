@@ -9,6 +9,7 @@ from typing import Any
 
 from quorate.data.node_names import label_of, node_name
 from quorate.language.params import Expression
+from quorate.language.string_types import StringChoice
 from quorate.language.types.base import Type
 
 
@@ -140,7 +141,8 @@ class EnumType(Type):
         return self.members[rank]
 
     def check(self, value: Any) -> enum.Enum:
-        if type(value) is str and (member := self.member_for_string(value)) is not None:
+        is_string = type(value) is str or (isinstance(value, StringChoice) and issubclass(self.enum, StringChoice))
+        if is_string and (member := self.member_for_string(value)) is not None:
             return member
         if not isinstance(value, self.enum):
             raise self._range_fault(value)
