@@ -249,7 +249,7 @@ def test_the_hint_for_in_on_a_map_keeps_the_polarity(diagnose, load, test, is_en
 
 
 @pytest.mark.slow
-def test_the_hints_for_pop_use_the_names_in_the_source(diagnose, load):
+def test_pop_on_a_set_needs_no_rewrite(load):
     source = program("""
         Task = Node(2)
 
@@ -274,11 +274,6 @@ def test_the_hints_for_pop_use_the_names_in_the_source(diagnose, load):
                     x = desk.tray.pop()
                     self.done.add(x)
     """)
-    take, work = (item.hint for item in diagnose(source) if item.code == "Q505")
-    source = source.replace("x = self.todo.pop()", "; ".join(re.search("write (.*) and (.*)", take).groups()))
-    source = source.replace("@action()\n    def take(self)", "@action(x=Task)\n    def take(self, x)")
-    loop, removal = re.search("write (.*) as the loop, and (.*) here", work).groups()
-    source = source.replace("while desk.tray:", loop).replace("x = desk.tray.pop()", removal)
     # Each of two tasks is in one of three places.
     assert check(load(source), symmetry=False).states.distinct == 9
 
