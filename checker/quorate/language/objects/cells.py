@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple, TypeAlias
 
 from quorate.data.errors import Span
+from quorate.language.annotation_forms import plain_annotation
 from quorate.language.types import MapType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 
 Cell: TypeAlias = tuple[str | None, ...]
@@ -96,6 +97,7 @@ def immutable_fields(cls: type | None) -> frozenset[str]:
 
 
 def _is_immutable(annotation: Any, module: Mapping[str, Any]) -> bool:
+    annotation = plain_annotation(annotation)
     annotation = getattr(annotation, "__forward_arg__", annotation)
     if isinstance(annotation, str):
         return _names_immutable(ast.parse(annotation, mode="eval").body, module)
@@ -103,19 +105,22 @@ def _is_immutable(annotation: Any, module: Mapping[str, Any]) -> bool:
     if any(origin is collection for collection in IMMUTABLE_COLLECTIONS):
         return True
     arguments = typing.get_args(annotation)
-    is_wrapper = origin is typing.Annotated or type(None) in arguments
-    return is_wrapper and any(_is_immutable(argument, module) for argument in arguments)
+    if origin is typing.Annotated:
+        return _is_immutable(arguments[0], module)
+    return type(None) in arguments and any(_is_immutable(argument, module) for argument in arguments)
 
 
 def _names_immutable(node: ast.expr, module: Mapping[str, Any]) -> bool:
     """Decide a postponed annotation, whose bounds may name types that the module does not define."""
     match node:
-        case ast.Subscript(outer, inner) if ast.unparse(outer).endswith(("Annotated", "Optional")):
+        case ast.Subscript(outer, inner) if ast.unparse(outer).endswith(("Annotated", "Final", "Optional")):
             return _names_immutable(inner.elts[0] if isinstance(inner, ast.Tuple) else inner, module)
         case ast.Subscript(outer):
             return _names_immutable(outer, module)
         case ast.BinOp(left, _, right):
             return _names_immutable(left, module) or _names_immutable(right, module)
+        case ast.Constant(str(text)):
+            return _is_immutable(text, module)
         case ast.Name(name):
             alias = module.get(name)
             return name in ("tuple", "frozenset") or (not isinstance(alias, str) and _is_immutable(alias, module))

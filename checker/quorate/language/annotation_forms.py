@@ -1,0 +1,39 @@
+"""The spellings of an annotation that do not change its meaning: aliases, `Final` and quotes."""
+
+from __future__ import annotations
+
+import types
+import typing
+from collections.abc import Callable
+from operator import is_
+from typing import Any
+
+from quorate.data.errors import DeclarationError
+
+MAX_DEPTH = 30
+
+
+def plain_annotation(annotation: Any, evaluate: Callable[[str], Any] | None = None, depth: int = 0) -> Any:
+    """Return an annotation without `Final`, `NewType` and the aliases of `type` statements, at any depth.
+
+    `evaluate` returns the value of a quoted part. Raise DeclarationError for an alias that contains itself.
+    """
+    if depth > MAX_DEPTH:
+        raise DeclarationError("Q003", "this type contains itself", "keep the values in a Seq or a Map")
+    origin = typing.get_origin(annotation)
+    items = typing.get_args(annotation)
+    if isinstance(annotation, str | typing.ForwardRef) and evaluate is not None:
+        inner = evaluate(annotation if isinstance(annotation, str) else annotation.__forward_arg__)
+    elif type(origin or annotation).__name__ == "TypeAliasType":
+        inner = origin.__value__[items] if origin else annotation.__value__
+    elif origin is typing.Final or isinstance(annotation, typing.NewType):
+        inner = items[0] if items else annotation.__supertype__
+    elif origin in (typing.Annotated, typing.Union, types.UnionType, set, frozenset, tuple):
+        # A string among the metadata is a comment.
+        count = 1 if origin is typing.Annotated else len(items)
+        parts = [plain_annotation(item, evaluate if k < count else None, depth + 1) for k, item in enumerate(items)]
+        generic: Any = typing.Union if origin is types.UnionType else origin
+        return annotation if all(map(is_, parts, items)) else generic[tuple(parts)]
+    else:
+        return annotation
+    return plain_annotation(inner, evaluate, depth + 1)
