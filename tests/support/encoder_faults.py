@@ -267,6 +267,13 @@ FORMULAS = [
         "if False else None",
         "Tally",
     ),
+    Fault(
+        "a combination may be too short",
+        "quorate.compiler.lowering.combinatorics",
+        "equals(ctx, length_of(ctx, subset), size, call)",
+        'ir.Operate(BOOL, "le", (length_of(ctx, subset), size))',
+        "Combinations",
+    ),
     # Thresholds
     fault(
         "a subtracted count keeps its comparison",

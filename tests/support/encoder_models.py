@@ -3,6 +3,8 @@
 `encoder_faults` plants faults against them. Except for the last three, only their encoding matters, not their verdict.
 """
 
+from itertools import combinations
+
 from quorate import (
     Assume,
     Bool,
@@ -183,6 +185,18 @@ class Survivors(Cluster):
     @invariant
     def has_enough(self):
         return len(self.yes) >= self.nodes - self.faults or len(self.yes) >= self.nodes - 2 * self.faults
+
+
+class Combinations(Cluster):
+    yes = Set(Cluster.N, init=set())
+
+    @action(n=Cluster.N)
+    def toggle(self, n):
+        self.yes ^= {n}
+
+    @invariant
+    def has_quorum(self):
+        return any(set(quorum) <= self.yes for quorum in combinations(self.N, self.nodes // 2 + 1))
 
 
 class Complements(Cluster):

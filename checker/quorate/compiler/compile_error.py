@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+
 from quorate.data.errors import Diagnostic, Span
 
 
@@ -25,6 +29,17 @@ class CompileError(Exception):
 
 class CascadingError(CompileError):
     """An error that occurs only because of an earlier error, which is already reported."""
+
+
+@contextmanager
+def as_limits(*codes: str) -> Iterator[None]:
+    """Turn the mistakes with these codes into limits, because the code around them may make them valid Python."""
+    try:
+        yield
+    except CompileError as error:
+        if error.diagnostic.code in codes:
+            error.diagnostic = replace(error.diagnostic, is_limit=True)
+        raise
 
 
 def source_order(diagnostic: Diagnostic) -> tuple[str, int, int]:

@@ -42,7 +42,7 @@ def advance(self, i):
     Entry(
         "Q304",
         "incomparable types",
-        "Compare values of the same type. Even `True == 1` is rejected.",
+        "Compare values of the same type. If they can be equal in Python, as `True` and 1 are, CPython runs the code.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -54,7 +54,7 @@ def advance(self, i):
     Entry(
         "Q305",
         "non-integer operand",
-        "Use integers; `int(...)` converts a boolean.",
+        "Use integers; `int(...)` converts a boolean. If Python accepts the operands, CPython runs the code.",
         """\
 @action(i=Server)
 def advance(self, i):
@@ -115,7 +115,7 @@ def advance(self, i):
         "Q310",
         "not a value",
         "Types, functions, networks and the model itself are not values. Neither is a Counter, a dict that may lack "
-        "keys or a view, although a local may hold one.",
+        "keys or a view, although a local may hold one. CPython runs code that only passes a type or a function on.",
         """\
 @action(i=Server)
 def lead(self, i):

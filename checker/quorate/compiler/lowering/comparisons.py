@@ -6,6 +6,7 @@ import ast
 import math
 
 from quorate.compiler import ir
+from quorate.compiler.compile_error import as_limits
 from quorate.compiler.lowering.coercion import BOOL, non_optional, shared_strings
 from quorate.compiler.lowering.conditions import negate
 from quorate.compiler.lowering.context import LoweringContext
@@ -65,7 +66,9 @@ def _compare_pair(ctx: LoweringContext, left: ast.expr, op: ast.cmpop, right: as
         return negate(equals(ctx, first, second, node))
     if networks is None and isinstance(first.type, SetType) and isinstance(second.type, SetType):
         return compare_sets(ctx, first, op, second, node)
-    return compare_order(ctx, first, op, second, node)
+    are_sets = all(isinstance(non_optional(operand.type), SetType) for operand in (first, second))
+    with as_limits(*(["Q305"] if are_sets else [])):
+        return compare_order(ctx, first, op, second, node)
 
 
 def _clear_denominator(ctx: LoweringContext, other: ast.expr, quotient: ast.expr) -> tuple[ast.expr, ast.expr]:

@@ -129,7 +129,8 @@ def _lower_most_common(ctx: LoweringContext, items: ir.Expr, call: ast.Call, set
         return _lower_template(ctx, MOST_COMMON, call, items=items, keys=keys)
     limit = hoist(ctx, lower_value(ctx, call.args[0]), setup)
     if not isinstance(limit.type, IntType) or isinstance(limit.type, VersionType):
-        raise ctx.error("Q305", "most_common needs an integer", call.args[0], "pass a number, or no argument")
+        hint = "pass a number, or no argument"
+        raise ctx.error("Q305", "most_common needs an integer", call.args[0], hint, is_limit=True)
     return _lower_template(ctx, f"{MOST_COMMON}[: max(limit, 0)]", call, items=items, keys=keys, limit=limit)
 
 

@@ -36,7 +36,12 @@ def local_mutation_error(
 
 def argument_write_error(ctx: LoweringContext, local: ast.Name) -> CompileError:
     message = f"{local.id} is an argument of the action, or a part of one, and cannot be changed in place"
-    return ctx.error("Q503", message, local, "make a changed copy, and send or store that")
+    # The change is lost unless the function sends or stores the object.
+    nodes = ctx.scope.function.nodes
+    kept = [part for node in nodes if isinstance(node, ast.Call) for part in node.args]
+    kept += [node.value for node in nodes if isinstance(node, ast.Assign)]
+    is_kept = local.id in map(ast.unparse, kept)
+    return ctx.error("Q503", message, local, "make a changed copy, and send or store that", is_limit=is_kept)
 
 
 def _value_after_mutation(local: ast.Name, method: str, node: ast.Call, kind: Type) -> str | None:

@@ -8,10 +8,11 @@ from quorate.compiler import ir
 from quorate.compiler.lowering.collections import check_iteration_order, is_python_set, pick_error
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import ZERO
+from quorate.compiler.lowering.desugar import is_view_call
 from quorate.compiler.lowering.dict_sources import iterates_over_dict
 from quorate.compiler.lowering.functions import bind_builtin_arguments, called_builtin
 from quorate.compiler.lowering.iterators import ITERATORS
-from quorate.compiler.lowering.loops import lower_elements
+from quorate.compiler.lowering.loops import lower_elements, nest_loops
 from quorate.compiler.lowering.values import convert, lower_value, unify
 from quorate.language.types import SeqType, Type
 
@@ -44,6 +45,8 @@ def _iterable_of(ctx: LoweringContext, iterator: ast.expr) -> ast.expr:
         return iterator
     if isinstance(iterator, ast.Call) and builtin is iter:
         return bind_builtin_arguments(ctx, iterator, "iter")["iterable"]
+    if builtin is not range and not is_view_call(iterator):
+        ctx.lower(iterator)  # Raises the error for an iterator that does not compile.
     text = ast.unparse(iterator)
     raise ctx.error("Q401", f"{text} is not an iterator", iterator, f"write iter({text})")
 
@@ -53,9 +56,5 @@ def _first_or(
 ) -> ir.Expr:
     result = ir.Local(element.type, ctx.new_slot(element.type))
     found = ctx.new_label()
-    body: tuple[ir.Statement, ...] = (ir.Assign(result.slot, element), ir.Leave(found))
-    for loop in reversed(loops):
-        for condition in reversed(loop.conditions):
-            body = (ir.Branch(condition, body, ()),)
-        body = (ir.For(loop.slot, loop.domain, (*loop.lets, *body), ctx.new_label(), ctx.proof_site(call)),)
+    body = nest_loops(ctx, loops, (ir.Assign(result.slot, element), ir.Leave(found)), call)
     return ir.Do(result.type, (ir.Assign(result.slot, default), ir.Block(found, body)), result)

@@ -89,7 +89,11 @@ def _conditions_in(node: ast.AST, *, is_condition: bool) -> list[ast.expr]:
 def _names_of_unknown_type(root: ast.AST) -> Iterator[str]:
     """Yield the names that a node binds, including the parameters of its functions."""
     yield from names_bound_by(root)
-    yield from (node.arg for node in ast.walk(root) if isinstance(node, ast.arg))
+    for node in ast.walk(root):
+        if isinstance(node, ast.arg):
+            yield node.arg
+        elif type(node).__name__ in ("TypeVar", "TypeVarTuple", "ParamSpec"):
+            yield vars(node)["name"]
 
 
 def locals_changed_by(ctx: LoweringContext, statement: ast.stmt) -> Iterator[str]:

@@ -80,6 +80,8 @@ def hint_for_arithmetic(kind: Type) -> str | None:
     match kind:
         case BoolType():
             return "write int(...) to count a boolean as 0 or 1"
+        case EnumType() if issubclass(kind.enum, str):
+            return "only CPython orders and combines strings: declare an IntEnum, or pass key="
         case EnumType():
             return "only the members of an IntEnum are ordered: derive the class from that, or use `match`"
         case NodeType(symmetric=True):

@@ -9,7 +9,6 @@ from typing import Any
 
 from quorate.data.node_names import label_of, node_name
 from quorate.language.params import Expression
-from quorate.language.string_types import StringChoice
 from quorate.language.types.base import Type
 
 
@@ -141,12 +140,11 @@ class EnumType(Type):
         return self.members[rank]
 
     def check(self, value: Any) -> enum.Enum:
-        is_string = type(value) is str or (isinstance(value, StringChoice) and issubclass(self.enum, StringChoice))
-        if is_string and (member := self.member_for_string(value)) is not None:
+        if isinstance(value, self.enum):
+            return value
+        if isinstance(value, str) and (member := self.member_for_string(value)) is not None:
             return member
-        if not isinstance(value, self.enum):
-            raise self._range_fault(value)
-        return value
+        raise self._range_fault(value)
 
     def member_for_string(self, text: str) -> enum.Enum | None:
         """Return the member of a string enum (`StrEnum`) that equals `text`, or None."""
