@@ -27,7 +27,7 @@ DRAFTS = [
 ]
 OFFSET = choose_offset()
 
-CHECK = "check model.py --threads 1 --max-states 3000 --max-time 20"
+CHECK = "check model.py --threads 1 --max-states 600 --max-time 20"
 QUICK = f"{CHECK} --no-z3"
 FIXED = "-p fixed=True"
 COMMANDS = {

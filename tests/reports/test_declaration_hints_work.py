@@ -264,6 +264,7 @@ def test_pop_on_a_set_needs_no_rewrite(load):
 
             @action()
             def take(self):
+                require(self.todo)
                 x = self.todo.pop()
                 self.desks[True].tray.add(x)
 
