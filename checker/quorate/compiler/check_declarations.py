@@ -30,6 +30,7 @@ from quorate.language.source.locations import (
 )
 from quorate.language.types import BagType, BoolType, MapType, NodeType, OptionType, SeqType, SetType, Type
 from quorate.language.types.maps import MISSING_KEY
+from quorate.language.whole_types import EveryValue
 
 
 def declaration_span(model: Model, name: str) -> Span | None:
@@ -147,13 +148,23 @@ def _map_comprehension(init: Any, kind: Type) -> str | None:
     return None
 
 
+def _has_inner_keys(init: dict[Any, Any], kind: MapType) -> bool:
+    """Return True if a dict was meant as the value of every key in a map of maps."""
+    inner = kind.value_type
+    if not init or not isinstance(inner, MapType) or not kind.key_type.name or inner.key_type == kind.key_type:
+        return False
+    return all(isinstance(key, EveryValue) or key in inner.key_type for key in init)
+
+
 def _initial_value_hint(model: Model, name: str) -> str | None:
     kind = model._meta.variables[name]
     if callable(init := model._declared[name].init):
         value = _map_comprehension(init, kind)
         assignment = f"assign self.{name}" if value is None else f"write self.{name} = {value}"
         return f"write init=..., and {assignment} in a method under @init"
-    if isinstance(kind, MapType) and isinstance(model._declared[name].init, dict):
+    if isinstance(kind, MapType) and isinstance(init, dict):
+        if _has_inner_keys(init, kind):
+            return f"a dict needs the keys of the outer Map: write init={{key: DICT for key in {kind.key_type.name}}}"
         empty = {SetType: "set()", SeqType: "()", BagType: "()", BoolType: "False", OptionType: "None"}.get(
             type(kind.value_type), "0"
         )

@@ -258,6 +258,23 @@ def test_code_outside_an_initial_value_cannot_see_a_default_over_a_type(load):
             load(f"{text}    {use}\n", f"leak{number}")
 
 
+def test_a_named_default_factory_may_range_over_a_type(load):
+    text = """
+        Server = Node(3)
+        def zeros():
+            return {server: 0 for server in Server}
+        @dataclass
+        class View:
+            seen: Annotated[dict, Map(Server, Int(0, 1))] = field(default_factory=zeros)
+        class M(Model):
+            view = Var(View, init=View())
+    """
+    [start] = load(text)().initial_states()
+    assert list(start.view.seen.values()) == [0, 0, 0]
+    with pytest.raises(LoadError, match="cannot be iterated"):
+        load(f"{text}    QUORUM = len(zeros())\n", "leak")
+
+
 def test_a_default_with_a_state_of_its_own_is_refused(load):
     with pytest.raises(LoadError, match="differs from call to call"):
         load("""
