@@ -23,13 +23,14 @@ HERE = Path(__file__).parent
 RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip", "pyodide-lock.json")
 OWN = ("quorate", "quorate_invariants", "quorate_models", "quorate_reports")
 NEEDED = ("jinja2", "markupsafe")
-"""Pure-Python dependencies that are bundled in full."""
+"""Pure-Python dependencies that are bundled."""
 UNUSED_TOOLS = ("mutation", "suite", "diff", "simulate")
 UNUSED_EXTENSIONS = ("agents", "conformance", "logs", "probabilistic", "receipt", "repair")
 LEFT_OUT = (
     *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "disk_search", "hunt", "reduce")),
     *(f"quorate_reports/commands/{name}" for name in (*UNUSED_TOOLS, "new", "show", "examples")),
     *(f"{package}/extensions/{name}" for package in ("quorate", "quorate_reports") for name in UNUSED_EXTENSIONS),
+    *(f"jinja2/{name}.py" for name in ("constants", "ext", "meta", "nativetypes", "sandbox")),
     "quorate/compiler/diagnostics/errors_page.py",
     "quorate_reports/commands/disk_search",
     *(f"quorate_reports/commands/check/{name}.py" for name in ("command", "lint", "model_files", "sweep", "watch")),
@@ -41,8 +42,9 @@ LEFT_OUT = (
     "quorate_reports/formats/schemas",
 )
 """Modules omitted to keep the download small. The page only checks, proves and explores a model."""
-WITH_Z3 = tuple(f"analyses/prove/{name}" for name in ("diagnosis", "lemmas", "liveness", "parameterized"))
-"""The folders of `quorate` that only a proof imports. They are downloaded with z3, before the first proof."""
+PROVER = "analyses/prove"
+"""The folder of `quorate` that is downloaded with z3, before the first proof."""
+IMPORTED_BY_CHECK = tuple(f"{PROVER}/{name}.py" for name in ("__init__", "background_prover", "proof_cache"))
 
 
 def main(pyodide: Path, compiled: Path, site: Path) -> None:
@@ -74,7 +76,7 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
 
 
 def _needs_z3(file: Path, checker: Path) -> bool:
-    is_prover = any(file.is_relative_to(checker / name) for name in WITH_Z3)
+    is_prover = file.is_relative_to(checker / PROVER) and file.relative_to(checker).as_posix() not in IMPORTED_BY_CHECK
     return is_prover or b"import z3" in file.read_bytes().splitlines()
 
 
