@@ -7,10 +7,12 @@ replaces the marked source. As in `size_hints`, its numbers are only examples.
 from __future__ import annotations
 
 import ast
-from collections.abc import Collection, Iterator
+import functools
+import re
+from collections.abc import Collection, Iterator, Mapping
 
 from quorate.data.errors import Diagnostic, join_names
-from quorate.language.loading.dict_uses import DictUses, is_empty_dict
+from quorate.language.loading.dict_uses import ENTRIES, DictUses, is_empty_dict
 from quorate.language.size_hints import EXAMPLE_SIZE, integers_in
 from quorate.language.source.locations import node_span
 
@@ -44,16 +46,27 @@ class UnboundedTypeScan:
                 case ast.Assign([ast.Name(name)], value) | ast.AnnAssign(ast.Name(name), _, ast.Call() as value):
                     self.definitions.setdefault(name, value)
                     self.owners[value] = name
+        self.calls = [node for node in nodes if isinstance(node, ast.Call)]
 
     def errors(self, call: ast.Call) -> Iterator[Diagnostic]:
         """Yield the errors in a declaration or a decorator, and in the definitions that it refers to."""
+        for rewrite in self._rewrites(call):
+            if rewrite.replaced:
+                yield self._error(rewrite)
+            if rewrite.dict_depth is not None:
+                yield from self._dict_errors
+
+    @functools.cached_property
+    def _dict_errors(self) -> list[Diagnostic]:
+        rewrites = [rewrite for call in self.calls for rewrite in self._rewrites(call)]
+        depths: dict[ast.AST, int] = {each.node: each.dict_depth for each in rewrites if each.dict_depth is not None}
+        return list(DictUses(self.tree, self.path, depths).errors(self.tree))
+
+    def _rewrites(self, call: ast.Call) -> Iterator[_BoundedType]:
         pending: list[tuple[str, ast.expr | ast.AnnAssign]] = [(self.owners.get(call, ""), call)]
         for name, node in pending:  # the list grows
             rewrite = _BoundedType(self.tree, name, node, self.definitions)
-            if rewrite.replaced:
-                yield self._error(name, node, rewrite)
-            if rewrite.dict_uses is not None:
-                yield from rewrite.dict_uses.errors(self.path)
+            yield rewrite
             pending += [part for used in rewrite.names for part in self._parts(used) if part not in pending]
 
     def _parts(self, name: str) -> list[tuple[str, ast.expr | ast.AnnAssign]]:
@@ -64,48 +77,57 @@ class UnboundedTypeScan:
         inherited = [(name, base) for base in definition.bases if ast.unparse(base) in self.definitions]
         return [*inherited, *((ast.unparse(field.target), field) for field in fields)]
 
-    def _error(self, name: str, node: ast.expr | ast.AnnAssign, rewrite: _BoundedType) -> Diagnostic:
+    def _error(self, rewrite: _BoundedType) -> Diagnostic:
         kinds = list(dict.fromkeys(rewrite.replaced.values()))
         separator = ", with your own numbers:" if {"Int", "Seq"} & {*kinds} else ";"
         hint = f"write {rewrite.source}{separator} {'; '.join(ADVICE[kind][1] for kind in kinds)}"
-        if rewrite.has_unknown_uses:
-            hint += "; None stands for a missing key, so make `in`, len() and loops skip None"
-        for needed in ("Annotated", *kinds):
-            if needed in rewrite.source and needed not in self.imported:
+        hint += "".join(f"; {note}" for note in dict.fromkeys(rewrite.notes))
+        for needed in ("Annotated", *ADVICE):
+            if re.search(rf"\b{needed}[(\[]", rewrite.source) and needed not in self.imported:
                 hint += f"; add from {'typing' if needed in ('Annotated', 'Literal') else 'quorate'} import {needed}"
-        message = f"{name or 'this declaration'} needs a bounded type in place of {join_names(list(rewrite.replaced))}"
-        return Diagnostic(ADVICE[kinds[-1]][0], message, node_span(node, self.path), hint)
+        name = rewrite.name or "this declaration"
+        message = f"{name} needs a bounded type in place of {join_names(list(rewrite.replaced))}"
+        return Diagnostic(ADVICE[kinds[-1]][0], message, node_span(rewrite.node, self.path), hint)
 
 
 class _BoundedType:
     """The `source` of a declaration or a field with a bounded type for each unbounded one.
 
     `replaced` maps each unbounded type to its key in ADVICE, and `names` has the file's definitions that are used.
+    `dict_depth` is the number of subscripts that lead to a dict whose uses must change. `notes` end the hint.
     """
 
-    def __init__(self, tree: ast.Module, name: str, node: ast.expr | ast.AnnAssign, defined: Collection[str]) -> None:
+    def __init__(
+        self, tree: ast.Module, name: str, node: ast.expr | ast.AnnAssign, defined: Mapping[str, ast.AST]
+    ) -> None:
+        self.node = node
         self.tree = tree
         self.name = name
         self.defined = defined
         self.replaced: dict[str, str] = {}
         self.names: list[str] = []
-        self.dict_uses: DictUses | None = None
-        self.has_unknown_uses = False
+        self.notes: list[str] = []
+        self.renamed: dict[str, str] = {}
+        self.dict_depth: int | None = None
+        self.new_initial: str | None = None
         inits = (keyword.value for keyword in getattr(node, "keywords", ()) if keyword.arg == "init")
         self.initial = node.value if isinstance(node, ast.AnnAssign) else next(inits, None)
         # Without an initial value, an expression is an alias, whose name is not that of the dict.
         depth = None if self.initial is None else 0
         source = self._field(node) if isinstance(node, ast.AnnAssign) else self._type(node, depth)
         self.source = source if '"' in source else source.replace("'", '"')
+        for old, new in self.renamed.items():
+            self.source = self.source.replace(f'"{old}"', f'"{new}"')
+            self.notes.append(f'change "{old}" to "{new}" by hand, wherever it is a value of {name}')
 
     def _field(self, field: ast.AnnAssign) -> str:
         kind = self._type(field.annotation, depth=0)
         if kind.startswith(("Int(", "Seq(", "Map(")):
-            kind = f"Annotated[{ast.unparse(field.annotation)}, {kind}]"
+            kind = f"Annotated[{ast.unparse(field.annotation) if self.dict_depth is None else 'dict'}, {kind}]"
         if self.initial is None:
             return f"{self.name}: {kind}"
-        if self.dict_uses is not None and is_empty_dict(self.initial):
-            return f"{self.name}: {kind} = field(default_factory=lambda: {self.dict_uses.initial})"
+        if self.new_initial is not None:
+            return f"{self.name}: {kind} = field(default_factory=lambda: {self.new_initial})"
         return f"{self.name}: {kind} = {ast.unparse(self.initial)}"
 
     def _type(self, node: ast.expr, depth: int | None = None) -> str:
@@ -132,8 +154,8 @@ class _BoundedType:
         depths = {("Var", 0): depth, ("Map", 1): None if depth is None else depth + 1}
         arguments = [self._type(item, depths.get((callee, position))) for position, item in enumerate(call.args)]
         for keyword in call.keywords:
-            if keyword.arg == "init" and self.dict_uses is not None and is_empty_dict(keyword.value):
-                arguments.append("init=None")
+            if keyword.arg == "init" and self.new_initial is not None:
+                arguments.append(f"init={self.new_initial}")
             elif keyword.arg in ("init", None):
                 arguments.append(ast.unparse(keyword))
             else:
@@ -163,16 +185,52 @@ class _BoundedType:
         return bounded
 
     def _map(self, key: str, value: str, depth: int | None) -> str:
-        parts = () if self.initial is None else ast.walk(self.initial)
+        initial = self.initial
+        for _ in range(depth or 0):
+            initial = initial.value if isinstance(initial, ast.DictComp) else initial
+        parts = () if initial is None else ast.walk(initial)
         if any(isinstance(part, ast.DictComp) or getattr(part, "attr", None) == "fromkeys" for part in parts):
             # The dict starts with its keys.
             return f"Map({key}, {value})"
-        uses = DictUses(self.tree, self.name, depth or 0, key, value)
+        self.notes.append(ENTRIES)
         if depth is None:
-            self.has_unknown_uses = True
+            self.notes.append("change its initial value and each use by hand, because this dict has no name of its own")
         else:
-            self.dict_uses = uses
-        return f"Map({key}, {uses.value_type})"
+            self.dict_depth = depth
+            self.new_initial = self._initial_entries(initial, key) if initial else None
+            if initial and not self.new_initial:
+                self.notes.append("change the initial value by hand, because it needs an entry for every key")
+        return f"Map({key}, Seq({value}, max_len=1))"
+
+    def _initial_entries(self, initial: ast.expr, key_type: str) -> str | None:
+        if is_empty_dict(initial) and not isinstance(self.node, ast.AnnAssign):
+            # This is one value for all keys.
+            return "[]"
+        keys = None if self.dict_depth else self._values(ast.parse(key_type, mode="eval").body)
+        if keys and is_empty_dict(initial):
+            return f"{{k: [] for k in {keys}}}"
+        if keys and isinstance(initial, ast.Dict) and all(initial.keys):
+            entries = ast.Dict(initial.keys, [ast.List([value]) for value in initial.values])
+            return f"{{k: [] for k in {keys}}} | {ast.unparse(entries)}"
+        return None
+
+    def _values(self, kind: ast.AST) -> str | None:
+        """Return the source of the values of a type. A class body can iterate over a declaration only by its name."""
+        match kind:
+            case ast.Name("bool") | ast.Call(ast.Name("Bool")):
+                return "(False, True)"
+            case ast.Call(ast.Name("Int"), [low, high]):
+                return f"range({ast.unparse(low)}, {ast.unparse(high)} + 1)"
+            case ast.Subscript(ast.Name("Literal"), values):
+                return ast.unparse(values if isinstance(values, ast.Tuple) else ast.List([values]))
+            case ast.Name(name):
+                match definition := self.defined.get(name):
+                    case None | ast.Call():
+                        return name
+                    case ast.ClassDef(_, bases):
+                        return name if any(ast.unparse(base).endswith("Enum") for base in bases) else None
+                return None if isinstance(definition, ast.Name) else self._values(definition)
+        return None
 
     def _strings(self) -> list[str]:
         """Return the strings in the initial value, and in the statements and tests that mention the declared name."""
@@ -183,5 +241,19 @@ class _BoundedType:
                 places.append(node)
             elif isinstance(node, ast.keyword) and node.arg == self.name:
                 places.append(node.value)
+        # A string may also arrive as an argument of the action.
+        names = {part.id for place in places for part in ast.walk(place) if isinstance(part, ast.Name)}
+        for function in ast.walk(self.tree):
+            if isinstance(function, ast.FunctionDef) and not {*places}.isdisjoint(ast.walk(function)):
+                keywords = (word for call in function.decorator_list for word in getattr(call, "keywords", ()))
+                places += [keyword.value for keyword in keywords if keyword.arg in names]
         values = (part.value for place in places for part in ast.walk(place) if isinstance(part, ast.Constant))
-        return sorted({value for value in values if isinstance(value, str) and value.isidentifier()})
+        strings = sorted({value for value in values if isinstance(value, str)})
+        self.renamed |= {string: _identifier(string) for string in strings if _identifier(string) != string}
+        return list(dict.fromkeys(map(_identifier, strings)))
+
+
+def _identifier(string: str) -> str:
+    """Return a string that a Literal accepts: the string itself, or a similar one."""
+    name = re.sub(r"\W", "_", string).lstrip("_") or "empty"
+    return name if name.isidentifier() else f"text_{name}"
