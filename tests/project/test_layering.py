@@ -349,7 +349,8 @@ def test_analysis_and_command_folders_have_matching_names(repository):
 
 
 def test_test_folders_mirror_source_folders(repository):
-    standalone = {"conformance", "etcd", "models", "packaging", "planted", "project", "released", "robustness"}
+    standalone = {"conformance", "corpus", "etcd", "models", "packaging", "planted"}
+    standalone |= {"project", "released", "robustness"}
     folders = {path.parent.relative_to(repository / "tests") for path in (repository / "tests").rglob("test_*.py")}
     mirrored = {folder for folder in folders if folder.parts[0] not in standalone}
     assert len(mirrored) > 20

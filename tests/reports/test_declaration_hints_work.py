@@ -105,6 +105,39 @@ def test_one_run_reports_every_missing_bound_with_its_element_type(diagnose, loa
     assert check(load(apply_hints(source, errors))).states.distinct == 6
 
 
+def test_a_declared_map_that_starts_empty_gets_the_rewrites_of_a_dict(diagnose, load):
+    source = "from typing import Annotated\n" + program("""
+        Voter = Node(2)
+
+        @dataclass
+        class Box:
+            votes: Annotated[dict[Voter, bool], Map(Voter, bool)] = field(default_factory=dict)
+
+        class Poll(Model):
+            box = Var(Box, init=Box())
+
+            @action(voter=Voter)
+            def vote(self, voter):
+                require(voter not in self.box.votes)
+                self.box.votes[voter] = True
+
+            @action()
+            def reset(self):
+                require(len(self.box.votes) == 2)
+                self.box.votes.clear()
+    """)
+    rewritten = apply_hints(source, diagnose(source))
+    # Each voter has voted or not.
+    assert check(load(rewritten), symmetry=False).states.distinct == 4
+    forgotten = rewritten.replace("sum(len(v) for v in self.box.votes.values())", "len(self.box.votes)")
+    assert apply_length_hint(forgotten, diagnose(forgotten)) == rewritten
+
+
+def apply_length_hint(source, diagnostics):
+    [warning] = (item for item in diagnostics if item.code == "Q913")
+    return source.replace(f"len({warning.span.text()})", re.match(r"write (.*);", warning.hint)[1])
+
+
 def test_the_hint_for_str_has_every_stored_string(diagnose, load):
     source = program("""
         class Lock(Model):

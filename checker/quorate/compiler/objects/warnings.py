@@ -37,14 +37,14 @@ def object_warnings(model: Any) -> tuple[Diagnostic, ...]:
                 warning = _missed_write_warning(copied, sees_write=sees_write, stays_shared=missed.origin in sharing)
                 warnings.setdefault(missed.origin, warning)
     of_abstract = {item.span: item for other in findings.abstract_models.values() for item in object_warnings(other)}
-    lengths = map(_length_warning, findings.constant_lengths)
+    lengths = [_length_warning(*length) for length in findings.constant_lengths]
     return tuple(sorted([*(of_abstract | sharing | warnings).values(), *lengths], key=source_order))
 
 
-def _length_warning(mapping: Span) -> Diagnostic:
+def _length_warning(mapping: Span, count: str) -> Diagnostic:
     name = mapping.text()
-    message = f"len({name}) in line {mapping.line} is constant: a Map has every key, even one whose value is None"
-    hint = f"write sum(v is not None for v in {name}.values()); to count all keys, take len() of their type"
+    message = f"len({name}) in line {mapping.line} is constant: a Map has every key, even one without a value"
+    hint = f"write sum({count} for v in {name}.values()); to count all keys, take len() of their type"
     return Diagnostic("Q913", message, mapping, hint, "warning")
 
 

@@ -20,6 +20,7 @@ CONTAINERS = ("Var", "Option", "Map", "Set", "Seq", "Bag", "Tuple", "Union", "Re
 TYPED_CALLS = (*CONTAINERS, "action", "receive", "init")
 """The calls whose arguments are types."""
 GENERICS = ("set", "frozenset", "tuple", "Optional", "Union")
+EMPTY_MAP = "a Map that starts empty"
 ADVICE = {
     "Int": ("Q004", "Int takes the lowest and the highest value"),
     "Literal": ("Q005", "Literal lists all the strings, which must be identifiers"),
@@ -87,6 +88,8 @@ class UnboundedTypeScan:
                 hint += f"; add from {'typing' if needed in ('Annotated', 'Literal') else 'quorate'} import {needed}"
         name = rewrite.name or "this declaration"
         message = f"{name} needs a bounded type in place of {join_names(list(rewrite.replaced))}"
+        if list(rewrite.replaced) == [EMPTY_MAP]:
+            message = f"{name} starts empty, but a Map has every key"
         return Diagnostic(ADVICE[kinds[-1]][0], message, node_span(rewrite.node, self.path), hint)
 
 
@@ -175,6 +178,10 @@ class _BoundedType:
         elif name in ("dict", "Dict"):
             key, value = map(self._type, items) if len(items) == 2 else ("K", "V")
             bounded = self._map(key, value, depth)
+        elif name == "Annotated" and (entry := self._entry_of_empty_map(items, depth)):
+            bounded = self._map(*map(self._type, entry), depth)
+            self.replaced[EMPTY_MAP] = "Map"
+            return bounded
         elif name == "Annotated" and len(items) == 2:
             return f"Annotated[{ast.unparse(items[0])}, {self._type(items[1])}]"
         elif name in GENERICS and items:
@@ -183,6 +190,13 @@ class _BoundedType:
             return ast.unparse(node)
         self.replaced[ast.unparse(node)] = bounded.partition("(")[0].partition("[")[0]
         return bounded
+
+    def _entry_of_empty_map(self, items: list[ast.expr], depth: int | None) -> tuple[ast.expr, ast.expr] | None:
+        """Return K and V for a field of the type `Annotated[dict, Map(K, V)]` whose default has no key."""
+        match items:
+            case [_, ast.Call(ast.Name("Map"), [key, value], [])] if depth == 0 and self.initial is not None:
+                return (key, value) if is_empty_dict(self.initial) else None
+        return None
 
     def _map(self, key: str, value: str, depth: int | None) -> str:
         initial = self.initial

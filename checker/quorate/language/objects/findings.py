@@ -53,8 +53,8 @@ class ObjectFindings:
     """The number of steps that have left their objects unchanged, and have also run on values."""
     abstract_models: dict[str, Any] = field(default_factory=dict)
     """The compiled abstract model of each refinement that has been checked."""
-    constant_lengths: set[Span] = field(default_factory=set)
-    """The maps of optional values whose `len` some code takes."""
+    constant_lengths: set[tuple[Span, str]] = field(default_factory=set)
+    """The maps of optional values whose `len` some code takes, each with the expression that counts a value."""
 
     @property
     def warned_actions(self) -> frozenset[str]:
