@@ -10,6 +10,7 @@ import pytest
 
 from quorate import prove
 from quorate.compiler.build import ModelBuild
+from quorate.data.errors import LoadError
 from quorate.data.verdict import Proved
 
 pytestmark = pytest.mark.never_sampled
@@ -74,6 +75,12 @@ class M(Model):
 
     def pairs(self):
         return ((p, term) for p in self.group for term in self.log if term != self.term[p])
+
+    def newcomers(self, members):
+        return (p for p in self.N if len(members) < 2)
+
+    def joiners(self):
+        return (p for p in self.N if len(self.group) < 2)
 
     @property
     def terms(self):
@@ -177,6 +184,22 @@ self.x = sum(self.terms())
 self.x = sum(1 for _ in self.among(self.peers(n)))
 
 self.flag = any(combinations(self.log, self.x))
+
+self.group.update(self.joiners())
+
+self.group.difference_update(self.joiners())
+
+members = self.group
+self.group.update(self.newcomers(members))
+
+if self.x > 3:
+    self.store(n, term=None, kind="get")
+
+self.x = sum(sum(q) + min(q, default=1) for q in combinations(self.log, self.size - 3))
+
+self.flag = all(any(q) for q in combinations(self.log, self.size - 3))
+
+self.flag = sum(1 for _ in combinations(range(9), 7)) == 36
 """
 
 
@@ -208,6 +231,12 @@ def test_code_that_laziness_or_a_dict_could_affect_is_left_to_cpython(load):
     actions = ModelBuild(load(INTERPRETED)).fallback().system.actions
     assert len(actions) > 10
     assert [action.name for action in actions if type(action).__name__ != "InterpretedAction"] == []
+
+
+def test_a_loop_that_is_left_to_cpython_must_not_depend_on_the_order_of_a_set(load):
+    model = load("for term in self.among(set(self.log)):\n    self.x = term\n    self.log.clear()")
+    with pytest.raises(LoadError, match="Q111"):
+        ModelBuild(model).fallback()
 
 
 VOTE = """

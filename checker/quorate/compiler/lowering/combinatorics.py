@@ -30,7 +30,8 @@ POSITION_TESTS = {
 """For each function that selects from one iterable, the relation between the positions of two selected items."""
 COMBINATORS = (*POSITION_TESTS, itertools.product)
 MAX_WIDTH = 4
-MAX_COMBINATION_WIDTH = 8
+MAX_COMBINATION_WIDTH = 5
+"""Each item is one nested loop. LLVM's optimizer may take seconds for six such loops, and crash for seven."""
 QUORUM_HINT = "for a quorum, declare Group = Set(Server), iterate over self.Group and test the length"
 
 

@@ -6,7 +6,9 @@ import ast
 
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
+from quorate.compiler.ir_walk import read_set, walk_ir
 from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.desugar import SET_UPDATES
 from quorate.compiler.lowering.scope import Scope
 from quorate.language.transform.text_templates import parse_expr
 
@@ -30,6 +32,17 @@ class GeneratorResult(CompileError):  # noqa: N818 - it is an error only if no c
         """Return True if `node` is the call, or the read of a property that the call stands for."""
         has_callee = self.call.func in (node, getattr(node, "func", None))
         return has_callee and (node.end_lineno, node.end_col_offset) == (self.call.end_lineno, self.call.end_col_offset)
+
+    def may_see_update(self, ctx: LoweringContext, code: tuple[object, ...]) -> bool:
+        """Return True for `s.update(helper())` if the generator's `code` may read `s`, which changes between items."""
+        for node in ctx.scope.function.nodes:
+            match node:
+                case ast.Call(ast.Attribute(receiver, method), arguments) if method in SET_UPDATES:
+                    if ctx.span(self.call) in map(ctx.span, arguments):
+                        # A local may be another name for the set.
+                        has_alias = any(isinstance(part, ir.Local) and part.type.is_mutable for part in walk_ir(code))
+                        return has_alias or not read_set(code).isdisjoint(read_set(ctx.lower(receiver)))
+        return False
 
     def written_out(self, consumer: ast.Call) -> ast.Call:
         """Rewrite `sum(helper())` as `sum(x for x in helper())`. Raise the error unless the helper is an argument."""
