@@ -129,10 +129,8 @@ def _with_dict_rewrites(error: Diagnostic) -> Sequence[Diagnostic]:
 def without_rewritten_lines(errors: Sequence[Diagnostic], declared: Sequence[Diagnostic]) -> list[Diagnostic]:
     """Return all errors, but none in a line for which those in the declarations give a rewrite."""
     lines = {(error.span.path, error.span.line) for error in declared if error.span and error.code == "Q003"}
-    return [
-        *(error for error in errors if not error.span or (error.span.path, error.span.line) not in lines),
-        *declared,
-    ]
+    others = [error for error in errors if not error.span or (error.span.path, error.span.line) not in lines]
+    return [*others, *declared]
 
 
 def missing_init_warnings(model: Model, skipped: Collection[str] = ()) -> Iterator[Diagnostic]:

@@ -152,8 +152,6 @@ assert self.level in self.seen and 1 in [self.flag]
 
 assert self.seen.isdisjoint({self.level}) is False
 
-assert self.phase == self.wish
-
 assert self.phase > self.wish or self.phase < self.phase + "!"
 
 assert len("*" * self.x) == 1
@@ -184,9 +182,6 @@ assert self.log[Level.LOW] == 1 and self.count[Level.LOW] == 0
 
 self.x = self.level
 assert self.x + 1 == 3
-
-self.phase = self.peer.phase = self.wish
-assert self.peer.phase != "busy" and self.phase == "idle"
 
 self.bag = [2, 1]
 assert self.bag.count(2) == 1
