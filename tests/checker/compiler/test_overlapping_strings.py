@@ -6,6 +6,7 @@ from typing import Literal
 import pytest
 
 from quorate import Bool, LoadError, Map, Model, Option, Set, Var, action, check, invariant, require
+from quorate.data.reasons.advice import HiddenBugWarning, describe_note
 
 Level = {"off", "dim", "bright"}
 Wish = Literal["off", "dim", "blink"]
@@ -107,3 +108,36 @@ def test_identity_of_strings_of_two_types_is_refused():
     with pytest.raises(LoadError) as refusal:
         check(Identical)
     assert [error.code for error in refusal.value.diagnostics] == ["Q109"]
+
+
+@pytest.mark.slow
+def test_a_local_and_the_methods_of_a_set_take_either_type():
+    class Mixed(Model):
+        level = Var(Level, init="bright")
+        seen = Set(Level, init={"off", "dim", "bright"})
+        wishes = Set(Wish, init={"off", "blink"})
+
+        @action(to=Wish)
+        def turn(self, to):
+            target = self.level if to == "dim" else to
+            if target != "blink":
+                self.level = target
+
+        @action
+        def keep(self):
+            self.seen.intersection_update(self.wishes)
+
+        @action
+        def drop(self):
+            self.seen.difference_update(self.wishes)
+
+        @invariant
+        def overlap(self):
+            return self.seen.isdisjoint(self.wishes) == ("off" not in self.seen)
+
+    result = check(Mixed)
+    # The level is "bright" or "off". `seen` is full, {"off"}, its complement, or empty.
+    assert (result.verdict.name, result.states.distinct) == ("holds", 2 * 4)
+    [warning] = result.python_warnings
+    assert warning.hint is None
+    assert describe_note(HiddenBugWarning(warning)).endswith(warning.message)

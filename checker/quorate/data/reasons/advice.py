@@ -179,7 +179,7 @@ def describe_note(note: AdviceNote) -> str:
         case MissingDecorator(diagnostic):
             return f"{diagnostic.message}: {diagnostic.hint}"
         case HiddenBugWarning(diagnostic):
-            return f"Warning: {diagnostic.message}; {diagnostic.hint}"
+            return f"Warning: {diagnostic.with_hint}"
         case BigChecksSkipped(checks):
             return f"{_count_checks(checks, 'big check')} skipped; pass --all to run everything"
         case _:
