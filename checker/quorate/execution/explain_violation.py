@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import DETAIL_PREFIX, VIOLATED_HEADING, StatePath, Trace
 from quorate.execution.causes.alternatives import MAX_ALTERNATIVES
 from quorate.execution.causes.cells import TypedCell, variable_cell
@@ -17,6 +16,7 @@ from quorate.execution.causes.value_lines import ValueLine, cells_along, value_l
 from quorate.execution.milestones import with_milestones
 from quorate.execution.property_read_set import variables_read
 from quorate.execution.reason import Reason
+from quorate.host.optional_step import OptionalStep
 from quorate.language.model import Model
 from quorate.language.state import State
 from quorate.language.types import NetworkType

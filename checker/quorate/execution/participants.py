@@ -29,6 +29,7 @@ from quorate.execution.select_conditions import select_condition
 from quorate.execution.state_accesses import accessed_nodes
 from quorate.execution.tagged_records import tagged_record_variables
 from quorate.host.interrupt import abort_if_overdue
+from quorate.host.step_polling import StepBudget
 from quorate.language.display_hints import hidden_variables, title_in_trace
 from quorate.language.duplicating_networks import is_duplicate_delivery
 from quorate.language.generated_steps import step_labels, transaction_of, with_source_names
@@ -135,7 +136,9 @@ class Participants:
             return replace(data, node=None, failure="loss")
         if data.received is not None and data.failure is None and (key := self._addressed_key(before, step)):
             data = replace(data, node=key)
-        read = tuple(map(value_to_data, messages_read(self._model, before, step)))
+        read: tuple[Any, ...] = ()
+        with StepBudget():
+            read = tuple(map(value_to_data, messages_read(self._model, before, step)))
         actor = "" if data.node or data.failure else self._actors.actor_of(before, step)
         return replace(data, read=read, actor=actor, bystanders=self._bystanders(before, step, data))
 

@@ -11,9 +11,12 @@ from quorate.host.interrupt import abort_if_overdue
 
 T = TypeVar("T")
 TICKS_PER_POLL = 256
+OPTIONAL_POLLS = 1_000
+"""The `StepBudget` of one run of a step or a condition: about a second."""
 
 STEP_POLL: ContextVar[Callable[[], None]] = ContextVar("step_poll", default=abort_if_overdue)
 """The function that ends the running code. It must not raise an `Exception`, which would count as a runtime error."""
+POLLS_IN_STEP: ContextVar[int] = ContextVar("polls_in_step", default=0)
 _TICKS = itertools.cycle(range(TICKS_PER_POLL))
 
 
@@ -22,3 +25,32 @@ def tick(value: T) -> T:
     if not next(_TICKS):
         STEP_POLL.get()()
     return value
+
+
+class _StepOverrun(BaseException):
+    """The end of interpreted code that exceeds a `StepBudget`. The model's code cannot catch it."""
+
+
+class StepBudget:
+    """A `with` block that is abandoned if one run of interpreted code takes too long.
+
+    Work that illustrates a verdict may run the model in a state that no search has expanded, where it may never return.
+    A search inside the block polls its own limits instead.
+    """
+
+    def __enter__(self) -> None:
+        outer_poll = STEP_POLL.get()
+
+        def poll() -> None:
+            POLLS_IN_STEP.set(POLLS_IN_STEP.get() + 1)
+            if POLLS_IN_STEP.get() > OPTIONAL_POLLS:
+                raise _StepOverrun
+            outer_poll()
+
+        POLLS_IN_STEP.set(0)
+        self._token = STEP_POLL.set(poll)
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> bool:
+        STEP_POLL.reset(self._token)
+        POLLS_IN_STEP.set(0)
+        return isinstance(error, _StepOverrun)

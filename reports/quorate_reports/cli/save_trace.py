@@ -9,10 +9,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
-from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Source, Trace
 from quorate.execution.trace_files.trace_file import sanitize_file_name, trace_file_stem, trace_to_json
 from quorate.execution.trace_model import model_for_trace
+from quorate.host.optional_step import OptionalStep
+from quorate.host.step_polling import StepBudget
 from quorate.host.user_files import require_replaceable, require_writable, write_user_file
 from quorate.language.loading.finder import split_spec
 
@@ -79,8 +80,12 @@ def _render_trace_files(trace: Trace, model: type[Model] | None) -> Iterator[tup
 
     yield ".trace.json", trace_to_json(trace).encode(errors="backslashreplace")
     yield ".svg", sequence_to_svg(build_diagram(trace)).encode(errors="backslashreplace")
-    if model is not None:
-        graph = failure_graph(model_for_trace(model(**dict(trace.parameters)), trace), trace)
+    graph = None
+    # Without a budget of its own, the graph would take the files of the later traces with it.
+    with StepBudget():
+        if model is not None:
+            graph = failure_graph(model_for_trace(model(**dict(trace.parameters)), trace), trace)
+    if graph is not None:
         yield ".dot", trace_graph_to_dot(trace, graph).encode(errors="backslashreplace")
 
 

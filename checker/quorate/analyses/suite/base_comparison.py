@@ -26,9 +26,9 @@ from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import UsageError
-from quorate.data.optional_step import OptionalStep
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import abortable_step
+from quorate.host.optional_step import OptionalStep
 
 GAINS = {"removed": "is now checked", "narrower": "covers more instances", "assumption": "needs fewer assumptions"}
 

@@ -12,12 +12,12 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import InternalError, QuorateError, UsageError, join_names
 from quorate.data.nouns import pluralize
-from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
 from quorate.execution.divergence.compare import with_divergence
 from quorate.host import shell
 from quorate.host.deadline import Deadline
 from quorate.host.files import portable_path
+from quorate.host.optional_step import OptionalStep
 from quorate.language.generated_steps import step_label
 from quorate.language.loading.finder import split_spec
 

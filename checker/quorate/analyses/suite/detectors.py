@@ -28,6 +28,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import QuorateError
 from quorate.execution.conditions import violated_constraint
 from quorate.execution.divergence.edited_lines import ran_lines
+from quorate.host.step_polling import StepBudget
 from quorate.language.actions import Action
 from quorate.language.model import Model, iter_initial_states
 from quorate.language.networks import Network
@@ -55,7 +56,7 @@ class DetectorFinder:
         searches = [check for check in checks if isinstance(check, SearchCheck) and check.expects_to_hold]
         searches = [check for check in searches if not check.is_big and not check.reduce]
         for check in searches:
-            with suppress(QuorateError):
+            with suppress(QuorateError), StepBudget():
                 self._models.append(check.load_instance())
                 self._walk(self._models[-1], ATTEMPTS_PER_SUITE // len(searches))
 

@@ -12,11 +12,11 @@ from quorate.analyses.suite.claim_builder import with_claims
 from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
-from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import allow_abort
+from quorate.host.optional_step import OptionalStep
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
 from quorate.language.waivers import without_rules

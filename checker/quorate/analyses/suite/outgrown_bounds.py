@@ -20,11 +20,11 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.scheduler import run_checks
 from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
-from quorate.data.optional_step import OptionalStep
 from quorate.data.results import CheckResult
 from quorate.data.trace import violation_name
 from quorate.data.verdict import HoldsWithinBounds, Inconclusive, Vacuous
 from quorate.host.deadline import Deadline
+from quorate.host.optional_step import OptionalStep
 from quorate.language.active_assumptions import satisfies_assumptions
 from quorate.language.size_parameters import increment_sizes, size_parameters
 

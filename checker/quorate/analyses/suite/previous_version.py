@@ -16,13 +16,13 @@ from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.divergence import VersionDivergence
 from quorate.data.errors import QuorateError, UsageError
-from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace, violation_name
 from quorate.data.verdict import Violated
 from quorate.execution.divergence.compare import OLD_VIOLATION, OldVersion, with_divergence
 from quorate.execution.divergence.needed_steps import is_same_fault
 from quorate.host import git
 from quorate.host.input import decode_text
+from quorate.host.optional_step import OptionalStep
 from quorate.host.revision import GitRevision
 from quorate.language.loading.finder import find_model, resolve_model_file, split_spec
 from quorate.language.loading.git_revisions import is_project_model, load_old_model

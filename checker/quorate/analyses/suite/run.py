@@ -28,11 +28,11 @@ from quorate.analyses.suite.scheduler import likely_failures_first, run_checks, 
 from quorate.analyses.suite.shipped import resolve_suite
 from quorate.analyses.suite.vacuity import find_vacuous_invariants
 from quorate.data.errors import Exit, LoadError, NothingCheckedError, StoppedError, join_names
-from quorate.data.optional_step import OptionalStep
 from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
 from quorate.host.cache import ResultStore
 from quorate.host.interrupt import DeferredInterrupt, abortable_step, allow_abort, stop_signal
+from quorate.host.optional_step import OptionalStep
 from quorate.host.processes import default_workers
 from quorate.language.loading.snapshot import CHANGED, SourceSnapshot
 

@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, assert_never
 
 from quorate.data.errors import Exit, QuorateError, UsageError
-from quorate.data.optional_step import OptionalStep
 from quorate.data.reasons.advice import ExpectedViolationMissed, HiddenBugWarning, SuggestedCommand, SuggestInvariant
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code, worst_verdict
 from quorate.execution.trace_files.trace_file import sanitize_file_name
+from quorate.host.optional_step import OptionalStep
 from quorate.language.generated_steps import declared_variables
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.loading.parameter_sweeps import ParameterGrid, parse_parameters

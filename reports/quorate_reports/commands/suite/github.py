@@ -11,8 +11,8 @@ from quorate.analyses.suite.checks import ReplayCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import QuorateError, Span, join_names
 from quorate.data.nouns import pluralize
-from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
+from quorate.host.optional_step import OptionalStep
 from quorate_reports.commands.suite.markdown import format_markdown
 from quorate_reports.commands.suite.report import SuiteReport, list_findings
 from quorate_reports.commands.suite.text import SuiteTextWriter

@@ -15,11 +15,11 @@ from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.checks import ReplayCheck, SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome, RuleDeparture
 from quorate.data.nouns import pluralize
-from quorate.data.optional_step import OptionalStep
 from quorate.data.trace import Trace
 from quorate.execution.trace_files.trace_file import sanitize_file_name
 from quorate.execution.trace_files.trace_model_lookup import trace_source
 from quorate.host.interrupt import abort_if_overdue, abortable_step
+from quorate.host.optional_step import OptionalStep
 from quorate_reports.cli.save_trace import default_out_folder, try_save_report, try_save_traces
 from quorate_reports.commands.suite.html import REPORT_FILENAME, render_suite_page
 from quorate_reports.commands.suite.lost_proof import obligation_traces

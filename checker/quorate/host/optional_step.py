@@ -6,19 +6,20 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from quorate.data.errors import InternalError, QuorateError
+from quorate.host.step_polling import StepBudget
 
 
-@dataclass(frozen=True)
-class OptionalStep:
+@dataclass
+class OptionalStep(StepBudget):
     """A `with` block whose failure must not replace the answer. Any error goes to `report`, as `subject: cause`."""
 
     subject: str
     report: Callable[[str], object]
 
-    def __enter__(self) -> None:
-        return None
-
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> bool:
+        if super().__exit__(kind, error, traceback):
+            self.report(f"{self.subject}: the model's code runs for too long")
+            return True
         # Even a bug in Quorate must not hide a verdict, but Ctrl-C still ends the command.
         if not isinstance(error, Exception):
             return False
