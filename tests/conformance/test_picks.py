@@ -71,6 +71,11 @@ PICKS = [
     ("self.x = 10 * next(k for k in s if k > 1) + next(iter(s))", [21, 22, 31, 33]),
     ("self.x = 10 * max(s, key=lambda k: k % 2) + max((k for k in s), key=lambda k: k % 2)", [11, 33]),
     ("self.x = 10 * s.pop() + s.pop()", [12, 13, 21, 23, 31, 32]),
+    ("k = s.pop()\ns.add(k)\nself.x = 1 + int(s.pop() == k)", [1, 2]),
+    ("k = next(iter(s))\ns.remove(k)\ns.update([k])\nself.x = 1 + int(next(iter(s)) == k)", [1, 2]),
+    ("k = next(iter(s))\ns -= {k}\ns |= {k}\nself.x = 1 + int(next(iter(s)) == k)", [1, 2]),
+    ("d = [s]\nk = next(iter(s))\nd[0] -= {k}\nd[0] |= {k}\nself.x = 1 + int(next(iter(s)) == k)", [1, 2]),
+    ("k = next(iter(s))\ns.add(k)\nself.x = 1 + int(next(iter(s)) == k)", [2]),
     # Equal outcomes are one step, and a candidate can disable the step.
     ("while self.group:\n    self.x += self.group.pop()", [6]),
     ("k = s.pop()\nrequire(k != 2)\nself.x = k", [1, 3]),
@@ -82,6 +87,22 @@ PICKS = [
     ("first = lambda items: next(filter(self.is_odd, items))\nself.x = first(s)", [1, 3]),
     ("at = lambda items: next(i + 1 for i, k in enumerate(items) if k == 3)\nself.x = at(s)", [1, 2, 3]),
     ("take = lambda items: 10 * next(items) + next(items)\nself.x = take(iter(s - {3}))", [12, 21]),
+    # Nor does it see that these results depend on the order. They once had only the ascending one.
+    ("todo = list(s)\nself.x = todo.pop()", [1, 2, 3]),
+    ("todo = list(self.group.copy())\nself.x = todo.pop(1)", [1, 2, 3]),
+    ("todo = list({1, 2})\nself.x = todo.pop()", [1, 2]),
+    ("while not self.x:\n    options = [k for k in s if k > 1]\n    self.x = min(options, key=lambda k: 0)", [2, 3]),
+    ("s.pop()\nself.x = list(s)[0]", [1, 2, 3]),
+    ("s.pop()\nfor k in s:\n    self.x = k", [1, 2, 3]),
+    ("self.x = next(iter({k: 1 for k in s}))", [1, 2, 3]),
+    ("d = dict.fromkeys(s, 0)\nself.x = max(d, key=d.get)", [1, 2, 3]),
+    ("test = lambda items: any(self.note(k) for k in items)\ntest(s)\nself.x = self.log[-1]", [2, 2, 3, 3]),
+    # No rotation starts with 1, 3, and none gives the two sets different orders.
+    ("f = lambda a, b, *_: 10 * a + b\nself.x = f(*s | {4})", [12, 13, 14, 21, 23, 24, 31, 32, 34, 41, 42, 43]),
+    ("last = lambda items: list(items)[-1]\nself.x = 10 * last({1, 2}) + last({3, 4})", [13, 14, 23, 24]),
+    # All orders of these sets would be too many.
+    ("f = lambda: set(range(12))\nfor k in f():\n    self.x += k", [66]),
+    ("big = set(range(12))\ntodo = list(s)\nself.x = todo.pop() + sum(k for k in big) + max(big)", [78, 79, 80]),
     # A `Set` of the state keeps its meaning beside a pick.
     ("self.x = 10 * next(iter(self.group)) + s.pop()", [11, 12, 13]),
     ("self.x = 10 * next(iter({2, 3} & self.group)) + s.pop()", [21, 22, 23]),
@@ -155,8 +176,9 @@ def test_too_many_orders_are_refused(model, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.never_sampled
-def test_a_property_needs_one_value_for_all_candidates(model):
-    members = "@invariant\ndef bounded(self):\n    return next(iter(set(self.group))) + self.x <= {}"
+@pytest.mark.parametrize("first", ["next(iter(set(self.group)))", "(lambda s: list(s)[0])(set(self.group))"])
+def test_a_property_needs_one_value_for_all_candidates(model, first):
+    members = "@invariant\ndef bounded(self):\n    return " + first + " + self.x <= {}"
     assert isinstance(check(model("self.x = 1", members.format(4))).verdict, Holds)
     trace = check(model("self.x = 1", members.format(3))).trace
     assert len(trace.steps) == 2
@@ -171,6 +193,8 @@ def test_a_property_needs_one_value_for_all_candidates(model):
     [
         ("self.x = s.pop()", "self.x != 3"),
         ("self.x = 3 // (3 - s.pop())", "True"),
+        ("todo = list(s)\nself.x = todo.pop()", "self.x != 1"),
+        ("todo = list(s)\nself.x = 3 // (todo.pop() - 1)", "True"),
         ("self.x = 1", "next(iter(set(self.group))) + self.x < 4"),
     ],
 )
@@ -203,6 +227,18 @@ def test_fairness_does_not_cover_a_candidate(model):
     assert isinstance(check(model("self.x = min(s, key=lambda k: k)", members)).verdict, Holds)
     trace = check(model("self.x = min(s, key=lambda k: k == 2)", members)).trace
     assert {step.state["x"] for step in trace.steps} == {0, 3}
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize(("dst", "orders"), [("k", 1), ("0", 6)])
+def test_the_order_of_sends_matters_only_on_one_link(model, dst, orders):
+    members = (
+        'Job = Message(src=Small, dst=Small, k=Small)\nnet = Network(Job, order="fifo", duplicates=False, capacity=3)'
+    )
+    body = f"f = lambda: s\nfor k in f():\n    self.net.send(self.Job(0, {dst}, k))\nself.x = 1"
+    result = check(model(body, members + "\n@invariant\ndef small(self):\n    return self.x < 99"))
+    assert result.states.distinct == 1 + orders
 
 
 @pytest.mark.slow

@@ -167,4 +167,5 @@ def test_the_verdict_does_not_depend_on_the_hash_seed(model, tmp_path):
         )
         for seed in "1234"
     ]
-    assert {run.returncode for run in runs} == {0}
+    # Either role may come first, and the leader violates the invariant.
+    assert {run.returncode for run in runs} == {12}

@@ -43,8 +43,7 @@ class ObjectFindings:
     on_objects: dict[str, bool] = field(default_factory=dict)
     """Whether an action runs on plain objects, which it does unless it compiles."""
     conditions_on_objects: set[Callable[..., Any]] = field(default_factory=set)
-    has_picks: dict[Callable[..., Any], bool] = field(default_factory=dict)
-    """Whether the method of an interpreted action or condition may pick from a set."""
+    prepared_for_picks: set[Callable[..., Any]] = field(default_factory=set)
     compiled: dict[str, ObjectEffects] = field(default_factory=dict)
     observed: dict[str, ObjectEffects] = field(default_factory=dict)
     traced: Counter[str] = field(default_factory=Counter)
