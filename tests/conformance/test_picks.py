@@ -103,6 +103,9 @@ PICKS = [
     # All orders of these sets would be too many.
     ("f = lambda: set(range(12))\nfor k in f():\n    self.x += k", [66]),
     ("big = set(range(12))\ntodo = list(s)\nself.x = todo.pop() + sum(k for k in big) + max(big)", [78, 79, 80]),
+    # Once stored, a Python set is ordered if it is read from the state.
+    ("self.group = s\ntodo = list(s)\nself.x = todo.pop()", [1, 2, 3]),
+    ("self.group = s\ntodo = list(self.group)\nself.x = todo.pop()", [3]),
     # A `Set` of the state keeps its meaning beside a pick.
     ("self.x = 10 * next(iter(self.group)) + s.pop()", [11, 12, 13]),
     ("self.x = 10 * next(iter({2, 3} & self.group)) + s.pop()", [21, 22, 23]),

@@ -86,12 +86,14 @@ class PickRun:
         self.position = 0
         self.consumers: list[tuple[Any, Any] | None] = []
         """An entry for each `next`, `min` or `max` in progress: the set and the element that its last item is from."""
+        self.stored: dict[int, Any] = {}
+        """The Python sets, by `id`, that the step has stored and read back. They are ordered, like any `Set`."""
         self._orders: dict[int, tuple[Any, frozenset[Any], dict[Any, set[Any]]]] = {}
 
-    def arranged(self, ascending: list[T]) -> list[T]:
+    def arranged(self, source: Any, ascending: list[T]) -> list[T]:
         """Return the elements of a set in the probed order: an odd one is reversed, and each pair rotates further."""
         order = self.tape and self.tape.order
-        if not order or not ascending:
+        if not order or not ascending or id(source) in self.stored:
             return ascending
         elements = ascending[::-1] if order % 2 else ascending
         start = order // 2 % len(elements)
@@ -100,7 +102,7 @@ class PickRun:
     def following(self, source: Any, remaining: Sequence[T]) -> T:
         """Return the next element of an iteration outside a pick."""
         tape = self.tape
-        if tape is None or len(remaining) == 1:
+        if tape is None or len(remaining) == 1 or id(source) in self.stored:
             return remaining[0]
         if tape.order is None:
             return self.first(source, remaining)
