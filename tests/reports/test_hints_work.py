@@ -192,7 +192,7 @@ def test_hint_fixes_initial_set_of_all_nodes(load):
 """
     with pytest.raises(LoadError) as refusal:
         find_model(load(body))
-    assert refusal.value.diagnostics[0].hint.startswith("write init=... and assign the value in an @init method")
+    assert "write init=... and assign it in an @init method" in refusal.value.diagnostics[0].hint
     start = "    @init\n    def start(self):\n        self.members = set(self.Server)\n"
     assert check(find_model(load(body.replace("{s for s in Server if s}", "...") + start))).states.distinct == 4
 

@@ -117,6 +117,7 @@ def test_only_the_refused_part_is_interpreted(model):
         ("def count():\n    global total\ncount()", "Q101"),
     ],
 )
+@pytest.mark.filterwarnings("ignore:'return' in a 'finally' block")
 def test_a_mistake_stays_an_error(model, prefix, body, code):
     with pytest.raises(LoadError) as refusal:
         check(model(prefix + body))
