@@ -15,7 +15,7 @@ from quorate.data.errors import Diagnostic, Span
 from quorate.language.call_graph import function_tree, named_functions
 from quorate.language.objects.cells import Cell, SharedCells, describe_cell, types_along
 from quorate.language.objects.findings import DEEP_COPY, MissedWrite, ObjectFindings, shallow_copier
-from quorate.language.source.locations import is_quorate_source, node_span
+from quorate.language.source.locations import node_span
 from quorate.language.source.scopes import nonlocal_value
 from quorate.language.types import RecordType, Type
 
@@ -37,9 +37,8 @@ def object_warnings(model: Any) -> tuple[Diagnostic, ...]:
                 warning = _missed_write_warning(copied, sees_write=sees_write, stays_shared=missed.origin in sharing)
                 warnings.setdefault(missed.origin, warning)
     of_abstract = {item.span: item for other in findings.abstract_models.values() for item in object_warnings(other)}
-    lengths = [
-        _length_warning(span, count) for span, count in findings.constant_lengths if not is_quorate_source(span.path)
-    ]
+    # The user cannot edit generated code, whose path is in angle brackets.
+    lengths = [_length_warning(span, count) for span, count in findings.constant_lengths if span.path[0] != "<"]
     return tuple(sorted([*(of_abstract | sharing | warnings).values(), *lengths], key=source_order))
 
 
