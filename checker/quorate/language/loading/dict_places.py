@@ -23,8 +23,8 @@ class DictPlaces:
         for node, parent in self.parents.items():
             match node, parent:
                 case ((ast.AnnAssign(ast.Name(name)) | ast.FunctionDef(name)), ast.ClassDef(owner)):
-                    value = getattr(node, "value", None)
-                    self.members[name][owner] = value if value in depths else node
+                    declared = getattr(node, "value", node)
+                    self.members[name][owner] = declared if declared in depths else node
                 case ast.Assign([ast.Name(name)], value), ast.ClassDef(owner):
                     self.members[name][owner] = value
                 case ast.keyword(str(name), value), ast.Call(ast.Name("Record" | "Message")):

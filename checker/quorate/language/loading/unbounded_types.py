@@ -179,7 +179,7 @@ class _BoundedType:
             key, value = map(self._type, items) if len(items) == 2 else ("K", "V")
             bounded = self._map(key, value, depth)
         elif name == "Annotated" and (entry := self._entry_of_empty_map(items, depth)):
-            bounded = self._map(*map(self._type, entry), depth)
+            bounded = self._map(self._type(entry[0]), self._type(entry[1]), depth)
             self.replaced[EMPTY_MAP] = "Map"
             return bounded
         elif name == "Annotated" and len(items) == 2:
