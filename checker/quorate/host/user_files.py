@@ -7,14 +7,14 @@ import os
 import shutil
 import stat
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import BinaryIO, Literal
 
 from quorate.data.errors import UsageError
 from quorate.host.digest import digest
-from quorate.host.files import replace_file
+from quorate.host.files import WINDOWS, replace_file
 
 SOURCE_SUFFIXES = (".py", ".pyi", ".ipynb", ".toml", ".tla", ".cfg")
 """The suffixes of files that generated output never replaces."""
@@ -38,7 +38,8 @@ def write_user_file(
     """Write a file atomically and return `path`. Follow symbolic links, and keep the permissions and the owner.
 
     `replaces` is what may be overwritten: earlier "output", which is any file but a source file; "nothing"; or exactly
-    these bytes. Of several concurrent calls that replace the same bytes, one succeeds.
+    these bytes. Of several concurrent calls that replace the same bytes, one succeeds. The next such call deletes the
+    hidden files of a call that was killed.
 
     Raises OSError, whose `strerror` is the reason, or KeyboardInterrupt if `interrupted()` is true just before the file
     would be replaced. In both cases the file is unchanged.
@@ -49,11 +50,10 @@ def write_user_file(
         path.write_bytes(content)
         return path
     target = Path(os.path.realpath(path))
-    # A conditional write uses a fixed name, so that its temporary file is also its lock.
+    # A conditional write uses fixed names, by which the other writers of the file find its lock and its leftovers.
     key = os.urandom(8).hex() if is_output else digest(os.fsencode(target.name))[:16]
     temporary = target.with_name(f".quorate-{key}.part")
-    file = _create_exclusively(temporary)
-    try:
+    with nullcontext() if is_output else _writer_lock(temporary), _temporary_file(temporary) as file:
         with file:
             require_replaceable(path, replaces)
             if target.exists():
@@ -67,10 +67,6 @@ def write_user_file(
         if interrupted():
             raise KeyboardInterrupt
         replace_file(temporary, target)
-    except BaseException:
-        with suppress(OSError):
-            temporary.unlink()
-        raise
     return path
 
 
@@ -95,17 +91,88 @@ def require_replaceable(path: Path, replaces: bytes | Literal["output", "nothing
         raise FileExistsError(errno.EEXIST, "it is a source file", str(path))
 
 
-def _create_exclusively(temporary: Path) -> BinaryIO:
-    """Create and open a file, waiting for another writer to rename or delete it first."""
+@contextmanager
+def _writer_lock(temporary: Path) -> Iterator[None]:
+    """Exclude the other writers of a temporary file, by a lock that the system releases if the process is killed.
+
+    Where there are no such locks, only the exclusive creation of the temporary file excludes them.
+    """
+    for _ in _attempts("another process is writing it" + (", or its folder is read-only" if WINDOWS else "")):
+        with ExitStack() as release:
+            status = _try_lock(temporary.with_suffix(".lock"), release)
+            if status == "locked":
+                # Only a writer that was killed can have left it.
+                temporary.unlink(missing_ok=True)
+            if status != "busy":
+                yield
+                return
+
+
+def _try_lock(path: Path, release: ExitStack) -> Literal["locked", "busy", "unsupported"]:
+    """Create and lock a file without waiting. `release` unlocks it, and deletes it unless another writer has it."""
+    if WINDOWS:
+        # Windows deletes only a file that no process has open, so the last process to close it succeeds.
+        release.callback(_delete_if_possible, path)
+    try:
+        descriptor = os.open(path, os.O_RDWR | os.O_CREAT | getattr(os, "O_NOFOLLOW", 0), 0o666)
+    except PermissionError:
+        # Windows also refuses to open a file that is being deleted.
+        if WINDOWS:
+            return "busy"
+        raise
+    release.callback(os.close, descriptor)
+    try:
+        # Imported lazily, because the browser build does not have it.
+        from filelock import lock_descriptor, unlock_descriptor
+
+        if not lock_descriptor(descriptor, blocking=False):
+            return "busy"
+    except (ImportError, OSError):
+        _delete_if_possible(path)
+        return "unsupported"
+    release.callback(unlock_descriptor, descriptor)
+    if not WINDOWS:
+        # Each holder deletes the file before it unlocks it, so a lock on a file that is no longer at `path` is void.
+        if not _is_at(descriptor, path):
+            return "busy"
+        release.callback(_delete_if_possible, path)
+    return "locked"
+
+
+def _is_at(descriptor: int, path: Path) -> bool:
+    try:
+        return os.path.samestat(os.fstat(descriptor), path.stat())
+    except FileNotFoundError:
+        return False
+
+
+@contextmanager
+def _temporary_file(path: Path) -> Iterator[BinaryIO]:
+    """Create and open a file, waiting for another writer to rename or delete it first. Delete it after an error."""
+    for _ in _attempts(f"another process is writing it (if that process was killed, delete {path})"):
+        with suppress(FileExistsError):
+            file = path.open("xb")
+            break
+    try:
+        yield file
+    except BaseException:
+        _delete_if_possible(path)
+        raise
+
+
+def _attempts(obstacle: str) -> Iterator[None]:
+    """Yield repeatedly for `LOCK_WAIT_SECONDS`, and then raise OSError with the reason `obstacle`."""
     deadline = time.monotonic() + LOCK_WAIT_SECONDS
-    while True:
-        try:
-            return temporary.open("xb")
-        except FileExistsError:
-            if time.monotonic() >= deadline:
-                reason = f"another process is writing it (if that process was killed, delete {temporary})"
-                raise OSError(errno.EBUSY, reason) from None
-            time.sleep(0.01)
+    yield
+    while time.monotonic() < deadline:
+        time.sleep(0.01)
+        yield
+    raise OSError(errno.EBUSY, obstacle)
+
+
+def _delete_if_possible(path: Path) -> None:
+    with suppress(OSError):
+        path.unlink()
 
 
 def _copy_metadata(original: Path, copy: Path, *, must_keep_owner: bool) -> None:

@@ -3,9 +3,14 @@
 import errno
 import os
 import stat
+import subprocess
+import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from unittest.mock import Mock
 
+import filelock
 import pytest
 
 from quorate.host import user_files
@@ -24,9 +29,92 @@ def file(tmp_path):
 
 def assert_untouched(file):
     assert file.read_bytes() == b"old"
-    assert list(file.parent.glob("*.part")) == []
+    assert list(file.parent.glob(".quorate-*")) == []
 
 
+@pytest.fixture(params=["native", "like Windows", "without locks"])
+def locking(request, monkeypatch):
+    """The rules of this system, those of Windows for deleting a file, or a file system that has no locks."""
+    if request.param == "without locks":
+        monkeypatch.setattr(filelock, "lock_descriptor", Mock(side_effect=OSError(errno.ENOLCK, "no locks")))
+    elif request.param == "like Windows" and not WINDOWS:
+        opened, guard = {}, threading.Lock()
+        real_open, real_close, real_unlink = os.open, os.close, os.unlink
+
+        def open_file(path, *arguments, **options):
+            with guard:
+                descriptor = real_open(path, *arguments, **options)
+                opened[descriptor] = path
+                return descriptor
+
+        def close(descriptor):
+            with guard:
+                opened.pop(descriptor, None)
+                real_close(descriptor)
+
+        def unlink(path, **options):
+            with guard:
+                if path in opened.values():
+                    raise PermissionError(errno.EACCES, "it is open")
+                real_unlink(path, **options)
+
+        monkeypatch.setattr(user_files, "WINDOWS", True)
+        for name, function in {"open": open_file, "close": close, "unlink": unlink}.items():
+            monkeypatch.setattr(os, name, function)
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("event", ["os.rename", "os.chmod", "os.remove"])
+def test_killed_writer_does_not_block_the_next(file, event):
+    """Regression: the temporary file was the lock, and stayed behind."""
+    script = f"""
+import os, pathlib, sys
+from quorate.host.user_files import write_user_file
+sys.addaudithook(lambda event, _: event == {event!r} and os._exit(9))
+write_user_file(pathlib.Path(sys.argv[1]), b"killed", replaces=b"old")
+"""
+    assert subprocess.run([sys.executable, "-B", "-c", script, file], check=False).returncode == 9
+    assert len(list(file.parent.iterdir())) > 1
+    write_user_file(file, b"new", replaces=b"old")
+    assert file.read_bytes() == b"new"
+    assert list(file.parent.iterdir()) == [file]
+
+
+@pytest.mark.usefixtures("locking")
+def test_concurrent_writers_lose_no_update(file):
+    def append(letter):
+        while True:
+            content = file.read_bytes()
+            with suppress(FileChangedError):
+                return write_user_file(file, content + letter, replaces=content)
+
+    letters = [bytes([code]) for code in b"ABCDEFGHIJKL"]
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(append, letters))
+    assert sorted(file.read_bytes()) == sorted(b"oldABCDEFGHIJKL")
+    assert list(file.parent.iterdir()) == [file]
+
+
+@posix_only
+def test_lock_on_a_deleted_file_is_not_trusted(file, monkeypatch):
+    lock = filelock.lock_descriptor
+
+    def lock_after_another_writer(descriptor, **options):
+        monkeypatch.setattr(filelock, "lock_descriptor", lock)
+        write_user_file(file, b"old", replaces=b"old")
+        return lock(descriptor, **options)
+
+    def write_meanwhile():
+        monkeypatch.setattr(user_files, "LOCK_WAIT_SECONDS", 0)
+        with pytest.raises(OSError, match="another process is writing it"):
+            write_user_file(file, b"second", replaces=b"old")
+
+    monkeypatch.setattr(filelock, "lock_descriptor", lock_after_another_writer)
+    write_user_file(file, b"first", replaces=b"old", interrupted=write_meanwhile)
+    assert file.read_bytes() == b"first"
+
+
+@pytest.mark.usefixtures("locking")
 def test_one_of_many_concurrent_writers_succeeds(file):
     barrier = threading.Barrier(8)
 
@@ -44,6 +132,7 @@ def test_one_of_many_concurrent_writers_succeeds(file):
     assert list(file.parent.iterdir()) == [file]
 
 
+@pytest.mark.usefixtures("locking")
 def test_second_writer_cannot_enter_between_comparison_and_rename(file, monkeypatch):
     monkeypatch.setattr(user_files, "LOCK_WAIT_SECONDS", 0)
 
