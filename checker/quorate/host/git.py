@@ -24,9 +24,15 @@ def superproject_root(root: Path) -> Path | None:
 
 
 def find_commit(folder: Path, revision: str) -> str | None:
-    """Return the short hash of a revision, or None if the repository does not have it."""
-    options = ("--quiet", "--verify", "--short=7", "--end-of-options")
+    """Return the full hash of a revision, or None if the repository does not have it."""
+    options = ("--quiet", "--verify", "--end-of-options")
     return _text(folder, "rev-parse", *options, f"{revision}^{{commit}}") or None
+
+
+def abbreviate(folder: Path, commit: str) -> str:
+    """Return a commit's hash for display. It is short, unless git would read that as a branch or a tag elsewhere."""
+    short = _text(folder, "rev-parse", "--short=7", commit)
+    return short if find_commit(folder, short) == commit else commit
 
 
 def last_change(root: Path, name: str) -> str | None:

@@ -27,7 +27,10 @@ LFS_POINTER = b"version https://git-lfs.github.com/spec/"
 
 
 class GitRevision:
-    """A `commit` of the repository at `root`, including its submodules. Methods raise LoadError if git fails."""
+    """A commit of the repository at `root`, including its submodules. Methods raise LoadError if git fails.
+
+    `commit` is the full hash, because git prefers a branch or a tag that has the name of a short one.
+    """
 
     def __init__(self, root: Path, commit: str) -> None:
         self.root = root
@@ -44,6 +47,11 @@ class GitRevision:
         if commit is None:
             raise LoadError(f"the revision {revision} is missing from the git history; check its name, or fetch it")
         return cls(root, commit)
+
+    @functools.cached_property
+    def label(self) -> str:
+        """The hash for messages and suggested commands."""
+        return git.abbreviate(self.root, self.commit)
 
     @functools.cached_property
     def project_root(self) -> Path:

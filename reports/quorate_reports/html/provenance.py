@@ -32,7 +32,8 @@ def _describe_commit(file: Path) -> str:
     try:
         commit = git.find_commit(folder, "HEAD")
         if commit is not None and not git.is_ignored(file):
-            return f"at commit {commit}{' with uncommitted changes' if git.has_edited_sources(folder) else ''}"
+            changes = " with uncommitted changes" if git.has_edited_sources(folder) else ""
+            return f"at commit {git.abbreviate(folder, commit)}{changes}"
     except LoadError:
         pass
     return "from files without a git commit"

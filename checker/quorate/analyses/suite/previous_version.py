@@ -87,7 +87,7 @@ class PreviousVersions:
 
     def of(self, check: SuiteCheck) -> OldVersion:
         revision = self.revision(check.origin.suite)
-        return OldVersion(f"commit {revision.commit}", "before this edit", partial(self._load, check, revision))
+        return OldVersion(f"commit {revision.label}", "before this edit", partial(self._load, check, revision))
 
     def is_users_model(self, check: SuiteCheck) -> bool:
         """Return True if a check's model is a file, or a module whose source is in the suite's repository."""

@@ -48,8 +48,8 @@ def load_old_model(revision: GitRevision, spec: str, faults: FaultBudgets | None
     file = resolve_model_file(target)
     former = None if file is None else revision.former_path(file) or revision.locate(revision.root / file)
     if file is not None and former is None:
-        hint = f"`git ls-tree -r --name-only {revision.commit}` lists its files"
-        raise LoadError(f"{target} does not exist in git revision {revision.commit}", hint=hint)
+        hint = f"`git ls-tree -r --name-only {revision.label}` lists its files"
+        raise LoadError(f"{target} does not exist in git revision {revision.label}", hint=hint)
     folder = _former_directory(revision, file, former)
     with lazy_checkout(revision) as checkout:
         target = target if former is None else str(checkout.copy_of(former))
@@ -61,7 +61,7 @@ def load_old_model(revision: GitRevision, spec: str, faults: FaultBudgets | None
                 return load_with_faults(f"{target}:{name}" if name else target, faults)
         except LoadError as error:
             # The temporary path no longer exists when the user reads the message.
-            labels = f"{checkout.tree}{os.sep}", f"{revision.commit}:"
+            labels = f"{checkout.tree}{os.sep}", f"{revision.label}:"
             advice = error.hint and error.hint.replace(*labels)
             raise LoadError(error.message.replace(*labels), hint=advice, diagnostics=error.diagnostics) from None
 
@@ -205,11 +205,11 @@ class _RevisionFinder:
         revision = self.checkout.revision
         sources = _old_sources(revision, name, origin)
         if len(sources) > 1:
-            raise LoadError(f"several files of commit {revision.commit} could be the source of the installed {name}")
+            raise LoadError(f"several files of commit {revision.label} could be the source of the installed {name}")
         if sources:
             copy = self.checkout.copy_of(sources[0])
             self.checkout.provide(copy)
             return spec_from_file_location(name, copy)
         if _is_working_file(revision, origin) and not git.is_ignored(origin):
-            raise ModuleNotFoundError(f"commit {revision.commit} has no module {name}", name=name)
+            raise ModuleNotFoundError(f"commit {revision.label} has no module {name}", name=name)
         return None

@@ -139,6 +139,20 @@ def test_loading_the_old_version_of_an_imported_file_leaves_later_checks_alone()
         ]
 
 
+@pytest.mark.slow_after_first
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("kind", ["branch", "tag"])
+def test_a_reference_named_like_the_short_hash_does_not_replace_the_old_version(kind, quorate):
+    """Regression: git preferred the reference, so the new version was compared with itself."""
+    short = subprocess.check_output(["git", "rev-parse", "--short=7", "HEAD"], text=True).strip()
+    edit("n < 3", "n < 4")
+    git("commit", "-am", "Edit")
+    git(kind, short)
+    (change,) = run_suite(workers=1).changes
+    assert change.gained.steps[-1].state == {"n": 4}
+    assert quorate(*change.command.split()[1:]).code == quorate("diff", "v1:m.py", "m.py").code == 10
+
+
 def test_the_old_version_is_found_from_a_git_hook(monkeypatch):
     edit("n < 3", "n < 6")
     monkeypatch.setenv("GIT_DIR", str(Path("../.git").resolve()))
