@@ -121,7 +121,7 @@ def _with_executions(
 ) -> BehaviorChange:
     """Add the executions that only one version of the model allows, or else the reason why they are unknown."""
     check = change.checks[0].check
-    revision = previous.revision(check.origin.suite).commit
+    revision = previous.revision(check.origin.suite).label
     command = _diff_command(check, revision)
     is_partial, _ = search_size(change.checks[0])
     if is_partial or not previous.is_users_model(check):
