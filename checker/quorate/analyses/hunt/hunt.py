@@ -95,10 +95,11 @@ def _run_plan(
             remaining = deadline.seconds_left
             if deadline.is_over():
                 break
-            on_progress(f"{strategy.value} with {', '.join(f'{name}={value}' for name, value in values.items())}")
+            on_progress(describe_search(strategy, values))
             time_slice = min(remaining, FIRST_SLICES[strategy] * growth)
             try:
-                result = _search(build.with_parameters(values), safety, strategy, time_slice, deadline.interrupted)
+                instance = build.with_parameters(values)
+                result = run_strategy(instance, safety, strategy, time_slice, deadline.interrupted)
             except (LoadError, ParameterError):
                 # The model rejects these values, or its states become too large.
                 continue
@@ -115,6 +116,10 @@ def _run_plan(
     return HuntResult(len(tried), time.process_time() - started)
 
 
+def describe_search(strategy: Strategy, values: Values) -> str:
+    return f"{strategy.value} with {', '.join(f'{name}={value}' for name, value in values.items())}"
+
+
 def _is_bug(result: CheckResult) -> bool:
     """Return True for a violation, unless it only shows that a capacity was chosen for smaller bounds."""
     if not isinstance(result.verdict, Violated):
@@ -123,7 +128,7 @@ def _is_bug(result: CheckResult) -> bool:
     return fault is None or fault.kind != "capacity"
 
 
-def _search(
+def run_strategy(
     build: ModelBuild, names: Sequence[str], strategy: Strategy, seconds: float, interrupted: Callable[[], bool]
 ) -> CheckResult:
     """Run one strategy. Only a violation in the result is meaningful, because two of the strategies are incomplete."""

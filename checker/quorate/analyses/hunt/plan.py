@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import itertools
 from collections.abc import Collection, Mapping, Sequence
 from typing import TypeAlias
 
@@ -11,6 +12,9 @@ from quorate.language.model import Model
 from quorate.language.size_parameters import size_parameters
 
 Values: TypeAlias = Mapping[str, int]
+
+LASSO_INCREASES = (0, 1, 2, 3, 4, 6, 8, 12, 16, 32, 64)
+SMALLEST_CLUSTER = 2
 
 
 class Strategy(enum.Enum):
@@ -56,4 +60,26 @@ def plan_hunt(model: Model, free: Collection[str], searched: Sequence[Values]) -
             is_new = (strategy, values) not in plan and not (searched and values in points)
             if is_new and satisfies_assumptions(model, values):
                 plan.append((strategy, values))
+    return plan
+
+
+def plan_lasso_hunt(model: Model, free: Collection[str]) -> list[Values]:
+    """Return values of the parameters `free` for exhaustive searches, with the smallest increases first.
+
+    Each raises one parameter. The others keep the model's values, or else the sizes are lowered, so that a search can
+    afford a much larger bound. A bound is never lowered.
+    """
+    declared = size_parameters(model, free)
+    default = {name: size.value for name, size in declared.items()}
+    small = {
+        name: size.value if size.is_bound else min(size.value, max(SMALLEST_CLUSTER, size.minimum or 0))
+        for name, size in declared.items()
+    }
+    plan: list[Values] = []
+    for increase, profile, name in itertools.product(LASSO_INCREASES, (small, default), declared):
+        raised = profile[name] + increase
+        maximum = declared[name].maximum
+        values = profile | {name: raised if maximum is None else min(raised, maximum)}
+        if values not in plan and satisfies_assumptions(model, values):
+            plan.append(values)
     return plan

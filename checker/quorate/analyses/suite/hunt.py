@@ -9,9 +9,11 @@ from dataclasses import replace
 
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
 from quorate.analyses.suite.claim_builder import with_claims
+from quorate.analyses.suite.claims import rule_of
 from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
+from quorate.data.results import PropertyResult
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
 from quorate.host.deadline import Deadline
@@ -23,6 +25,8 @@ from quorate.language.waivers import without_rules
 
 HUNT_SECONDS = 120.0
 """The CPU time for all hunts of a run. A check's `max_time` lowers it."""
+LIVENESS_SHARE = 0.25
+"""The part of that time that the hunts for safety violations leave to those for liveness, if there are any."""
 
 
 class BugHunter:
@@ -41,43 +45,53 @@ class BugHunter:
         """Hunt behind each lost proof until a violation is known. Return the outcome of the search that found it."""
         if any(outcome.is_unexpected_violation for outcome in self.outcomes):
             return ()
-        for lost in (outcome for outcome in self.outcomes if outcome.is_lost_proof):
-            with OptionalStep("the hunt for a bug failed", self.notes.append):
-                if (bug := self._hunt(lost)) is not None:
-                    return (bug,)
+        lost_proofs = [item for item in self.outcomes if item.is_lost_proof and "any" in item.check.parameters.values()]
+        unsafe = [lost for lost in lost_proofs if not _is_only_liveness(lost)]
+        stalled = [lost for lost in lost_proofs if _unproved_liveness(lost)]
+        reserved = LIVENESS_SHARE * self.seconds_left if stalled else 0.0
+        for lost in unsafe:
+            if bugs := self._try_hunt(lost, (), self.seconds_left - reserved):
+                return bugs
+        for position, lost in enumerate(stalled):
+            if bugs := self._try_hunt(lost, _unproved_liveness(lost), self.seconds_left / (len(stalled) - position)):
+                return bugs
         return ()
 
-    def _hunt(self, lost: CheckOutcome) -> CheckOutcome | None:
-        """Look for a violation of any safety property of the model, by raising the parameters that were `any`."""
+    def _try_hunt(self, lost: CheckOutcome, liveness: Sequence[str], seconds: float) -> tuple[CheckOutcome, ...]:
+        with OptionalStep("the hunt for a bug failed", self.notes.append):
+            if seconds > 0 and (bug := self._hunt(lost, liveness, seconds)) is not None:
+                return (bug,)
+        return ()
+
+    def _hunt(self, lost: CheckOutcome, liveness: Sequence[str], seconds: float) -> CheckOutcome | None:
+        """Raise the parameters that were `any`, to violate the properties `liveness`, or else any safety property."""
         check = lost.check
-        unproved = [item for item in lost.properties if not isinstance(item.verdict, Proved)]
-        # A failed liveness proof has already searched small instances for a lasso.
-        is_liveness = bool(unproved) and all(item.kind in TEMPORAL_KINDS for item in unproved)
-        if "any" not in check.parameters.values() or is_liveness or self.seconds_left <= 0:
-            return None
         if self.interrupted():
             self.notes.append("the hunt for a bug was cut short")
             return None
         # Imported lazily because a passing run does not need them.
         from quorate.analyses.hunt.hunt import hunt
+        from quorate.analyses.hunt.lassos import hunt_lasso
         from quorate.compiler.build import ModelBuild
+
+        def report(activity: str) -> None:
+            self.on_progress(f"hunting for a bug: {activity}")
 
         model = without_rules(load_with_faults(check.spec, check.faults), check.origin.notes.design_choices)
         free, (point,) = check.expand_parameters(model)
-        instance = model(**point)
-        seconds = min(self.seconds_left, check.limits.get("max_time", HUNT_SECONDS))
-        result = hunt(
-            ModelBuild(instance),
-            free,
-            self._searched_values(lost),
-            properties=self._claimed_properties(check, instance),
-            deadline=Deadline(seconds, self.interrupted, time.process_time),
-            on_progress=lambda activity: self.on_progress(f"hunting for a bug: {activity}"),
-        )
+        build = ModelBuild(model(**point))
+        deadline = Deadline(min(seconds, check.limits.get("max_time", seconds)), self.interrupted, time.process_time)
+        if liveness:
+            result = hunt_lasso(build, free, liveness, deadline=deadline, on_progress=report)
+        else:
+            safety = self._claimed_properties(check, build.model)
+            searched = self._searched_values(lost)
+            result = hunt(build, free, searched, properties=safety, deadline=deadline, on_progress=report)
         self.seconds_left -= result.seconds
         if result.violation is None:
             instances = pluralize(result.instances, "configuration")
-            self.notes.append(f"a hunt in {instances} with larger {join_names(free)} found no violation")
+            target = f" of {join_names(liveness)}" if liveness else ""
+            self.notes.append(f"a hunt in {instances} with larger {join_names(free)} found no violation{target}")
             return None
         allow_abort(allowed=False)
         assert result.values is not None
@@ -117,6 +131,20 @@ class BugHunter:
         # A check with other parameters or faults can have properties that this instance lacks.
         declared = (*instance._meta.model_properties(), *instance._meta.model_lemmas())
         return [prop.name for prop in declared if prop._is_provable and prop.name in claimed]
+
+
+def _unproved(lost: CheckOutcome) -> list[PropertyResult]:
+    return [item for item in lost.properties if not isinstance(item.verdict, Proved)]
+
+
+def _is_only_liveness(lost: CheckOutcome) -> bool:
+    return bool(_unproved(lost)) and all(item.kind in TEMPORAL_KINDS for item in _unproved(lost))
+
+
+def _unproved_liveness(lost: CheckOutcome) -> list[str]:
+    """Return the names of the unproved temporal properties. Those of a quantified one differ from size to size."""
+    names = (rule_of(item.name) for item in _unproved(lost) if item.kind in TEMPORAL_KINDS)
+    return [name for name in dict.fromkeys(names) if name not in lost.check.origin.notes.design_choices]
 
 
 def format_check(check: SearchCheck) -> str:

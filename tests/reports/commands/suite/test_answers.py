@@ -289,6 +289,23 @@ def test_a_hunt_turns_a_lost_proof_into_a_counterexample_and_a_check(quorate, tm
     assert quorate("test", "-q", "--workers", "1").code == Exit.SAFETY
 
 
+@pytest.mark.slow
+def test_a_hunt_follows_a_lost_liveness_proof(run_suite):
+    """Ten guests are beyond the small instances that a failed proof searches."""
+    liveness = "    @eventually\n    def is_used(self):\n        return not self.is_free()\n\n    @invariant"
+    edit("    @invariant", liveness)
+    edit("action, invariant", "action, eventually, invariant")
+    edit("@action(g=Guest)\n    def enter", '@action(g=Guest, fair="weak")\n    def enter')
+    edit(GUARD, "require(self.is_free() and self.guests < 10)")
+    Path("quorate.toml").write_text(f'{PROOF}properties = ["is_used"]\n')
+    outcome = run_suite("-q")
+    assert outcome.code == Exit.LIVENESS
+    added = re.search(r"\[\[check\]\].*?(?=#)", outcome.out, re.DOTALL)[0]
+    assert "guests = 10" in added
+    Path("quorate.toml").write_text(added)
+    assert run_suite("-q").code == Exit.LIVENESS
+
+
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(
     ("statement", "keys", "code"),
