@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import enum
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from pathlib import Path
@@ -11,16 +10,17 @@ from typing import Any
 import numpy as np
 
 from quorate.analyses.diff.explored_graph import ExploredModel, get_or_create_exploration
+from quorate.analyses.diff.message_alignment import aligned_states, differs_only_in_message_types
 from quorate.analyses.diff.results import Difference, diff_graphs
 from quorate.analyses.diff.shared_numbering import IdArray, assign_row_ids
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError, UsageError, join_names
+from quorate.execution.divergence.message_types import type_key
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.refinement import map_state
-from quorate.language.types import NodeType, Type
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.liveness.mapped_states import MappingFailure, PackedStates, StateMapper
 
@@ -44,6 +44,8 @@ def compare(
     that a property sees) and returns a dict of values for the variables of `old`. Transitions are compared as pairs of
     states, regardless of the action. `max_states` and `max_time` (seconds) limit each exploration, and `max_time` also
     limits the comparison. `interrupted` is polled for cancellation; `cache_dir` holds compiled code.
+
+    A message type may be added or removed without a mapping, or renamed if it keeps its fields and its position.
 
     Raises UsageError if the versions are incomparable or an exploration is incomplete, LoadError if one is invalid.
     """
@@ -76,17 +78,19 @@ def _assign_state_ids(
     deadline: Deadline,
 ) -> tuple[IdArray, IdArray]:
     """Return IDs for the states of each version, such that equal (mapped) states have equal IDs."""
-    if mapping is None:
-        _require_same_variables(old, new)
-        mapped = new.states()
+    if mapping is not None:
+        states = np.concatenate([old.states(), _map_states(old, new, mapping, deadline)])
+    elif differs_only_in_message_types(old, new):
+        states = aligned_states(old, new, deadline)
     else:
-        mapped = _map_states(old, new, mapping, deadline)
-    ids = assign_row_ids(np.concatenate([old.states(), mapped]))
+        _require_same_variables(old, new)
+        states = np.concatenate([old.states(), new.states()])
+    ids = assign_row_ids(states)
     return ids[: old.count], ids[old.count :]
 
 
 def _require_same_variables(old: ExploredModel, new: ExploredModel) -> None:
-    before, after = ({name: _type_key(kind) for name, kind in side.kernel.system.variables} for side in (old, new))
+    before, after = ({name: type_key(kind) for name, kind in side.kernel.system.variables} for side in (old, new))
     if list(before.items()) == list(after.items()):
         return
     differing = [name for name in dict.fromkeys((*before, *after)) if before.get(name) != after.get(name)]
@@ -132,15 +136,3 @@ def _map_in_python(
         deadline.check()
         words += old.kernel.codec.encode(map_state(mapping, new.view(index), old.model))
     return np.array(words, np.uint64).reshape(new.count, old.search.store.words)
-
-
-def _type_key(part: Any) -> Any:
-    """Return a key that is equal for identical type declarations, even if they were loaded from different files."""
-    if isinstance(part, Type):
-        key = (part.n, part.name, part.symmetric) if isinstance(part, NodeType) else part.key()
-        return type(part).__name__, _type_key(key)
-    if isinstance(part, type) and issubclass(part, enum.Enum):
-        return part.__name__, tuple(part.__members__)
-    if isinstance(part, Mapping):
-        return tuple((name, _type_key(item)) for name, item in part.items())
-    return tuple(map(_type_key, part)) if isinstance(part, tuple | list) else part

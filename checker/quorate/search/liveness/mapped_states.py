@@ -60,16 +60,16 @@ class StateMapper:
     def map_states(self, states: PackedStates) -> PackedStates:
         """Return the mapped states. Raises MappingFailure if the mapping fails in one of them."""
         mapped = np.zeros((len(states), self.words), np.uint64)
-        _copy_variables(self.copied, states, mapped)
+        copy_variables(self.copied, states, mapped)
         if not self.outputs:
             return mapped
         chunk_size = buffer_capacity(STATES_PER_CHUNK, self.kernel.layout.words)
         for first in range(0, len(states), chunk_size):
             chunk = states[first : first + chunk_size]
             combined = np.zeros((len(chunk), self.kernel.layout.words), np.uint64)
-            _copy_variables(self.inputs, chunk, combined)
+            copy_variables(self.inputs, chunk, combined)
             results, count = self._run_kernel(combined)
-            _copy_variables(self.outputs, results[:count], mapped[first : first + count])
+            copy_variables(self.outputs, results[:count], mapped[first : first + count])
             if count < len(chunk):
                 raise MappingFailure(first + count)
         return mapped
@@ -101,7 +101,7 @@ class StateMapper:
         return buffer, done
 
 
-def _copy_variables(fields: list[tuple[Type, int, int]], source: PackedStates, target: PackedStates) -> None:
+def copy_variables(fields: list[tuple[Type, int, int]], source: PackedStates, target: PackedStates) -> None:
     """Copy variables between layouts. Each field is (type, first bit in `source`, first bit in `target`)."""
     for kind, source_bit, target_bit in fields:
         for bit in range(0, occupied_bits(kind), WORD):
