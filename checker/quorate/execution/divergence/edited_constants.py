@@ -5,9 +5,10 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterable
 
+from quorate.execution.divergence.edited_declarations import written_declaration
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model
-from quorate.language.source.locations import DeclaringStatement, find_declaration
+from quorate.language.source.locations import DeclaringStatement, is_generated_path
 from quorate.language.source.parse_cache import parse_file
 
 CodePlace = tuple[str, ast.AST]
@@ -41,9 +42,9 @@ def _constants_read(model: Model, code: Iterable[CodePlace]) -> dict[str, Declar
                 ) and hasattr(type(model), name):
                     key = f".{name}"
                     is_type = isinstance(getattr(type(model), name), Declaration)
-                    definition = None if is_type else find_declaration(type(model), name)
+                    definition = None if is_type else written_declaration(model, name)
                 case ast.Name(key):
-                    definition = _global_definition(path, key)
+                    definition = None if is_generated_path(path) else _global_definition(path, key)
                 case _:
                     continue
             if definition is not None and definition.value is not None and key not in definitions:

@@ -2,6 +2,7 @@
 
 Both versions run the step under a tracer. A statement counts as edited if one version ran it, and the other entered a
 function of the same name that lacks it. This needs no textual diff, so it also compares a subclass with its base.
+Generated statements take part in the comparison, but the declarations behind them are quoted instead.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ import functools
 import linecache
 import re
 import sys
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from types import CodeType, FrameType
@@ -21,8 +22,9 @@ from typing import Any
 from quorate.data.divergence import EditedLine
 from quorate.data.errors import Span
 from quorate.execution.divergence.edited_constants import edited_constants
+from quorate.execution.divergence.edited_declarations import DeclarationPart, declaration_parts, edited_declarations
 from quorate.language.model import Model
-from quorate.language.source.locations import is_quorate_source, name_span
+from quorate.language.source.locations import is_generated_path, is_quorate_source, name_span, node_span
 from quorate.language.source.parse_cache import parse_file
 
 MAX_LINES_PER_VERSION = 3
@@ -51,6 +53,15 @@ class _RanStatement:
         """The function's name, and whether it is a method."""
         return self.function.name, "." in self.qualified_name
 
+    @property
+    def is_generated(self) -> bool:
+        return is_generated_path(self.path)
+
+    @property
+    def mentioned_names(self) -> list[str]:
+        """The attributes that the statement uses, and the name of its function."""
+        return [*(node.attr for node in ast.walk(self.node) if isinstance(node, ast.Attribute)), self.function.name]
+
 
 def find_edit(
     run_old: Callable[[], object],
@@ -66,25 +77,55 @@ def find_edit(
     """
     old, new = _ran_statements(run_old), _ran_statements(run_new)
     kept = slice(-MAX_LINES_PER_VERSION, None) if at_end else slice(MAX_LINES_PER_VERSION)
-    removed = _most_telling(list(_edited_lines(old, new, is_old=True)), () if at_end else reads)[kept]
-    added = _most_telling(list(_edited_lines(new, old, is_old=False)), () if at_end else reads)[kept]
-    lines = tuple(
-        EditedLine(Path(ran.path).name, number, _line_text(ran.path, number), side is removed)
-        for side in (removed, added)
-        for ran, number in side
-    )
+    differing = [list(_edited_lines(old, new, is_old=True)), list(_edited_lines(new, old, is_old=False))]
+    written = ([(ran, number) for ran, number in side if not ran.is_generated] for side in differing)
+    removed, added = (_most_telling(side, () if at_end else reads)[kept] for side in written)
     functions = tuple(ran.function.name for ran, _ in (*removed, *added))
+    quoted = [(ran.path, number, side is removed) for side in (removed, added) for ran, number in side]
     spans = [Span(ran.path, number, 0, number, 0) for ran, number in added]
+
     old_code, new_code = ([(ran.path, ran.node) for ran in side] for side in (old, new))
+    if generated := [ran for side in differing for ran, _ in side if ran.is_generated]:
+        names = [name for ran in generated for name in ran.mentioned_names]
+        # An edit of a method also changes the code that wraps it.
+        edits = edited_declarations(*models, names, may_guess=not quoted)
+        for old_parts, new_parts in edits[:MAX_LINES_PER_VERSION]:
+            quoted += [(path, number, True) for path, number in _lines_missing_from(old_parts, new_parts)]
+            new_lines = _lines_missing_from(new_parts, old_parts)
+            quoted += [(path, number, False) for path, number in new_lines]
+            spans += [Span(path, number, 0, number, 0) for path, number in new_lines]
+            spans += [node_span(node, path) for path, node in new_parts]
+        # An unchanged declaration may read an edited constant.
+        old_code += [part for name in names for part in declaration_parts(models[0], name)]
+        new_code += [part for name in names for part in declaration_parts(models[1], name)]
     for before, after in edited_constants(models[0], old_code, models[1], new_code)[:MAX_LINES_PER_VERSION]:
-        for definition in (before, after):
-            number = definition.node.lineno
-            text = _line_text(definition.path, number)
-            lines += (EditedLine(Path(definition.path).name, number, text, definition is before),)
+        quoted += [(before.path, before.node.lineno, True), (after.path, after.node.lineno, False)]
         spans.append(after.span())
+
     # A deletion leaves no line to point at, only its function.
-    spans += [name_span(ran.function, ran.path) for ran in new if ran.function.name in functions or not old]
+    entered = [ran for ran in new if not ran.is_generated and (ran.function.name in functions or not old)]
+    spans += [name_span(ran.function, ran.path) for ran in entered]
+    lines = tuple(
+        EditedLine(Path(path).name, number, _line_text(path, number), is_removed)
+        for path, number, is_removed in dict.fromkeys(quoted)
+    )
     return SourceEdit(lines, next(iter(spans), None), functions)
+
+
+def last_call_of_generated_code(run: Callable[[], object]) -> Span | None:
+    """Call `run`, and return the last of the user's statements that calls a generated method, if it stops in one."""
+    statements = _ran_statements(run)
+    called = {ran.function.name for ran in statements if ran.is_generated}
+    last = next((ran for ran in reversed(statements) if not ran.is_generated), None)
+    if last is None or called.isdisjoint(getattr(node, "attr", None) for node in ast.walk(last.node)):
+        return None
+    return node_span(last.node, last.path)
+
+
+def _lines_missing_from(own: Sequence[DeclarationPart], other: Sequence[DeclarationPart]) -> list[tuple[str, int]]:
+    texts = {_line_text(path, number) for path, node in other for number in _line_numbers(node)}
+    lines = [(path, number) for path, node in own for number in _line_numbers(node)]
+    return [line for line in lines if _line_text(*line) not in texts][:MAX_LINES_PER_VERSION]
 
 
 def _most_telling(lines: list[tuple[_RanStatement, int]], reads: Collection[str]) -> list[tuple[_RanStatement, int]]:
@@ -107,7 +148,8 @@ def _edited_lines(
     """Yield the statements of `own` that the other version lacks, with the number of each line that differs."""
     if not other:
         # Only this version has the action.
-        yield from ((ran, ran.node.lineno) for ran in own if ran.function is own[0].function)
+        first = next((ran for ran in own if not ran.is_generated), next(iter(own), None))
+        yield from ((ran, ran.node.lineno) for ran in own if first and ran.function is first.function)
     for ran in own:
         namesakes = {(item.path, item.function) for item in other if item.name == ran.name}
         statements = {ast.unparse(node) for _, function in namesakes for node in _statements(function)}
@@ -160,13 +202,22 @@ def _only_delegates(ran: _RanStatement) -> bool:
 def _ran_statements(run: Callable[[], object]) -> list[_RanStatement]:
     statements = []
     for code, line in ran_lines(run):
-        function = parse_file(code.co_filename).functions.get((code.co_firstlineno, code.co_name))
-        if function is not None:
+        if (function := _source_function(code)) is not None:
             nodes = [node for node in _statements(function) if line in _line_numbers(node)]
             # A function that consists of its docstring is entered too.
             nodes = [*function.body] if len(function.body) == 1 and _is_docstring(function.body[0]) else nodes
             statements += [_RanStatement(code.co_filename, code.co_qualname, function, node) for node in nodes]
     return list(dict.fromkeys(statements))
+
+
+def _source_function(code: CodeType) -> ast.FunctionDef | None:
+    """Return the function that has the source of a code object. That of a step is its process or transaction."""
+    functions = parse_file(code.co_filename).functions
+    function = functions.get((code.co_firstlineno, code.co_name))
+    if function is not None or code.co_name.startswith("<"):
+        return function
+    enclosing = [item for item in functions.values() if code.co_firstlineno in _line_numbers(item)]
+    return max(enclosing, key=lambda item: item.lineno, default=None)
 
 
 def ran_lines(run: Callable[[], object]) -> list[tuple[CodeType, int]]:

@@ -181,6 +181,11 @@ def is_quorate_source(path: str) -> bool:
     return path.startswith(_PACKAGE_DIR)
 
 
+def is_generated_path(path: str) -> bool:
+    """Return True for the pseudo file name of generated code, which ends in a digest. A notebook's cell has none."""
+    return re.fullmatch(r"<.* [0-9a-f]{8}>", path) is not None
+
+
 def is_library_path(path: str) -> bool:
     """Return True for a file of Quorate, of the standard library, or of an installed package that has no models."""
     is_standard = path.startswith(_STANDARD_DIR) and "-packages" not in path
