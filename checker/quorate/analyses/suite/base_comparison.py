@@ -19,10 +19,13 @@ from quorate.analyses.suite.claim_comparison import (
     find_record,
     newly_big_checks,
     removed_checks,
+    with_differing_actions,
 )
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.code_comparison import CodeComparison
 from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.edits.examiner import EditExaminer
+from quorate.analyses.suite.edits.findings import NO_FINDINGS, EditFindings
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import UsageError
@@ -61,6 +64,7 @@ def compare_with_base(
             records = previous.base_baseline(suite.lock).records
             own = [item for item in outcomes if item.check.origin.suite == suite.path]
             passed = [item for item in own if not item.problems]
+            review.examine_edits(records, passed)
             review.compare_claims(suite, records, passed)
             review.compare_behavior(records, passed, with_steps=len(passed) == len(own))
     gained = tuple(dict.fromkeys(review.gained))
@@ -78,6 +82,16 @@ class _BaseReview:
         self.lost: list[LostClaim] = []
         self.gained: list[str] = []
         self.notes: list[str] = []
+        self.edits: dict[str, EditFindings] = {}
+
+    def examine_edits(self, records: Mapping[str, CheckRecord], passed: Sequence[CheckOutcome]) -> None:
+        self.edits = {}
+        examiner = EditExaminer([self.previous], self.interrupted)
+        note = f"the edits were not compared with {self.previous.base}: interrupted"
+        with abortable_step(self.interrupted, partial(self.notes.append, note)):
+            findings = examiner.examine([(item, find_record(item.check, records)) for item in passed])
+            self.edits = dict(zip((item.check.name for item in passed), findings, strict=True))
+        self.notes += examiner.notes
 
     def compare_claims(self, suite: Suite, records: Mapping[str, CheckRecord], passed: Sequence[CheckOutcome]) -> None:
         too_old = f"the baseline of {self.previous.base} is too old to compare"
@@ -98,7 +112,8 @@ class _BaseReview:
             if new is not None and old.claims is not None and old.has_version_5_claims != new.has_version_5_claims:
                 self.notes.append(f"{too_old} the claims of checks that failed or did not run")
                 continue
-            losses, gains = _compare_claims(check.label, old, new or CheckRecord())
+            edits = self.edits.get(check.name, NO_FINDINGS) if check.name in outcomes else NO_FINDINGS
+            losses, gains = _compare_claims(check.label, old, new or CheckRecord(), edits)
             self.lost += losses
             self.gained += gains
 
@@ -111,7 +126,8 @@ class _BaseReview:
             record = find_record(outcome.check, records)
             if record is None or record.counts is None or outcome.counts is None:
                 continue
-            if (compared := compare_counts(outcome, record)).differences:
+            edits = self.edits.get(outcome.check.name, NO_FINDINGS)
+            if (compared := with_differing_actions(compare_counts(outcome, record, edits), edits)).differences:
                 self.changed.append(compared)
             elif not outcome.counts.stopped_early and self.previous.is_users_model(outcome.check):
                 code = CodeComparison("", record, claims_record(outcome, CheckRecord()))
@@ -130,13 +146,16 @@ class _BaseReview:
                     self.changed.append(replace(smallest, differences=("the steps changed, but not their number",)))
 
 
-def _compare_claims(check: str, old: CheckRecord, new: CheckRecord) -> tuple[Sequence[LostClaim], list[str]]:
+def _compare_claims(
+    check: str, old: CheckRecord, new: CheckRecord, edits: EditFindings
+) -> tuple[Sequence[LostClaim], list[str]]:
     """Return the lost claims, and the gained ones: those that would be lost on the way back."""
     if old.claims is None:
         return (), []
     is_same = old.counts is not None and new.counts is not None and "" != old.counts.digest == new.counts.digest
-    lost = find_lost_claims(check, old, new, has_same_states=is_same)
+    lost = find_lost_claims(check, old, new, edits, has_same_states=is_same)
     weakened = {loss.subject for loss in lost}
-    reverse = find_lost_claims(check, new, old, has_same_states=is_same)
+    renamed = EditFindings(renamed_actions={after: before for before, after in edits.renamed_actions.items()})
+    reverse = find_lost_claims(check, new, old, renamed, has_same_states=is_same)
     gains = [loss for loss in reverse if loss.kind in GAINS and loss.subject not in weakened]
     return lost, [f"{loss.subject} {GAINS[loss.kind]}" for loss in gains]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -20,6 +20,7 @@ from quorate.host.input import read_input_text
 VERSION = 6
 FIRST_VERSION_WITH_CLAIMS = 5
 HEADER = "# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code."
+LOSS_PREFIX = "# Lost claim, accepted by --update: "
 REGENERATE_HINT = "run `quorate test --update --all` to regenerate it"
 COUNT_FIELDS = ("generated", "distinct", "depth", "terminal", "cut")
 
@@ -52,6 +53,8 @@ class Baseline:
     conflicts: tuple[str, ...] = ()
     damage: str | None = None
     """The reason why an update ignores the existing file."""
+    accepted_losses: tuple[str, ...] = ()
+    """The sentences for reviewers, oldest first. They are comments, so they are no part of the format."""
 
 
 def read_baseline(path: Path, *, allows_conflicts: bool = False) -> Baseline:
@@ -69,7 +72,7 @@ def read_baseline(path: Path, *, allows_conflicts: bool = False) -> Baseline:
     except UsageError as error:
         raise UsageError(error.message, hint=REGENERATE_HINT) from None
     conflicts = tuple(name for name, record in ours.records.items() if theirs.records.get(name, record) != record)
-    return Baseline({**theirs.records, **ours.records}, ours.version, conflicts)
+    return Baseline({**theirs.records, **ours.records}, ours.version, conflicts, accepted_losses=_accepted_losses(text))
 
 
 def parse_baseline(text: str, path: Path) -> Baseline:
@@ -82,12 +85,18 @@ def parse_baseline(text: str, path: Path) -> Baseline:
     try:
         tables = data.get("check", [])
         tables = map(legacy_config.upgrade_baseline_entry, tables) if version == legacy_config.VERSION else tables
-        return Baseline({table["name"]: _parse_record(table) for table in tables}, version)
+        return Baseline(
+            {table["name"]: _parse_record(table) for table in tables}, version, accepted_losses=_accepted_losses(text)
+        )
     except KeyError as error:
         problem = f"the key {error.args[0]} is missing"
     except (AttributeError, TypeError, ValueError):
         problem = "a value has the wrong type"
     raise UsageError(f"{path} is damaged: {problem}")
+
+
+def _accepted_losses(text: str) -> tuple[str, ...]:
+    return tuple(line.removeprefix(LOSS_PREFIX) for line in text.splitlines() if line.startswith(LOSS_PREFIX))
 
 
 def _parse_record(table: Mapping[str, Any]) -> CheckRecord:
@@ -120,9 +129,10 @@ def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
     )
 
 
-def format_baseline(records: Mapping[str, CheckRecord]) -> str:
+def format_baseline(records: Mapping[str, CheckRecord], accepted_losses: Sequence[str] = ()) -> str:
     """Serialize a baseline as diff-friendly TOML, sorted by check name and with one value per line."""
-    lines = [HEADER, f"version = {VERSION}"]
+    comments = [LOSS_PREFIX + "".join(filter(str.isprintable, sentence)) for sentence in accepted_losses]
+    lines = [HEADER, *comments, f"version = {VERSION}"]
     for name in sorted(records):
         lines += ["", "[[check]]", f"name = {_toml_string(name)}", *_format_record(records[name])]
     return "\n".join([*lines, ""])

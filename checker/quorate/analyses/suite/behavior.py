@@ -106,6 +106,7 @@ def _describe_change(checks: Sequence[CheckOutcome], previous: PreviousVersions,
     recounted = list(dict.fromkeys(action for check in checks for action in check.changes.recounted_actions))
     # Without the old version, the changed actions cannot be told from those that merely run in other states.
     by_counts = [f"the number of steps changed for {join_names(recounted)}"] if recounted else []
+    by_counts += [check.differences[0] for check in checks if check.changes.differing_actions]
     change = BehaviorChange(tuple(checks), tuple([*facts, *by_counts] or ["the reachable states changed"]))
     errors: list[str] = []
     with OptionalStep("not compared with the previous version", errors.append):
@@ -134,7 +135,12 @@ def _with_executions(
     except QuorateError as error:
         return _with_line(change, f"not compared with commit {revision}: {error.message}")
     if difference.same:
-        return _with_line(change, f"the model has the same states and steps as in commit {revision}")
+        if change.checks[0].changes.differing_actions:
+            return _with_line(
+                change, f"they differ from commit {revision} only in states that this search never reaches"
+            )
+        line = f"the steps added or removed since commit {revision} change nothing, or repeat those of another action"
+        return _with_line(change, line)
     lines = (*_changed_parts(difference, actions, revision), *facts)
     gained = _rejected_by(difference.gained.trace, "the old version")
     if gained is not None:

@@ -11,15 +11,16 @@ from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinte
 from quorate.analyses.suite.code_comparison import CodeComparison
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.count_comparison import with_differences
-from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.edits.findings import NO_FINDINGS, EditFindings, PropertyEdit
+from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ParameterRange
 from quorate.host.files import portable_path
 
 
-def compare_with_record(outcome: CheckOutcome, record: CheckRecord) -> CheckOutcome:
+def compare_with_record(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings = NO_FINDINGS) -> CheckOutcome:
     """Add the differences from a record to an outcome and, if it has the expected result, its lost claims."""
-    compared = compare_counts(outcome, record)
+    compared = compare_counts(outcome, record, edits)
     if outcome.problems:
         return compared
     counts = outcome.counts
@@ -30,22 +31,33 @@ def compare_with_record(outcome: CheckOutcome, record: CheckRecord) -> CheckOutc
         outcome.check.label,
         record,
         claims_record(outcome, record),
+        edits,
         has_same_states=is_complete and not compared.differences,
     )
     # A departure is reported as such, and no update can accept it.
     departed = {departure.rule for departure in outcome.departures}
-    return replace(compared, lost=tuple(loss for loss in lost if rule_of(loss.subject) not in departed))
+    lost = tuple(loss for loss in lost if rule_of(loss.subject) not in departed)
+    return replace(with_differing_actions(compared, edits), lost=lost)
 
 
-def compare_counts(outcome: CheckOutcome, record: CheckRecord) -> CheckOutcome:
+def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings = NO_FINDINGS) -> CheckOutcome:
     """Add the differences from a record's counts to an outcome. An action that only has a new name is none."""
     if record.counts is None:
         return replace(outcome, differences=())
-    renamed = CodeComparison("", record, claims_record(outcome, record)).renamed_actions
+    renamed = CodeComparison("", record, claims_record(outcome, record), edits).renamed_actions
     actions = {renamed.get(name, name): numbers for name, numbers in record.counts.actions.items()}
     compared = with_differences(outcome, replace(record.counts, actions=actions))
     written = tuple((old, new) for old, new in renamed.items() if new not in outcome.code.transactions)
     return replace(compared, renamed_actions=written)
+
+
+def with_differing_actions(outcome: CheckOutcome, edits: EditFindings) -> CheckOutcome:
+    """Add the actions whose steps have changed although no count has."""
+    names = tuple(dict.fromkeys(map(outcome.code.label, edits.differing_actions)))
+    if not names or outcome.differences:
+        return outcome
+    difference = f"the steps of {join_names(names)} changed, but not their number"
+    return replace(outcome, differences=(difference,), changes=BaselineChanges(differing_actions=names))
 
 
 def claims_record(outcome: CheckOutcome, like: CheckRecord) -> CheckRecord:
@@ -98,13 +110,13 @@ def removed_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> dict[str
 
 
 def find_lost_claims(
-    check: str, recorded: CheckRecord, current: CheckRecord, *, has_same_states: bool
+    check: str, recorded: CheckRecord, current: CheckRecord, edits: EditFindings = NO_FINDINGS, *, has_same_states: bool
 ) -> tuple[LostClaim, ...]:
     """Return each way in which the `current` claims of a check fail to imply the recorded ones.
 
     `has_same_states` means that a search explored what it had before, so that no bound has become tighter.
     """
-    code = CodeComparison(check, recorded, current)
+    code = CodeComparison(check, recorded, current, edits)
     comparison = _ClaimComparison(check, code, has_same_states)
     assertions = [claim for claim in current.claims or () if claim.subject.steps]
     unmatched = list(current.claims or ())
@@ -112,28 +124,31 @@ def find_lost_claims(
     losses: list[LostClaim] = []
     for old in recorded.claims or ():
         if old.subject.steps:
-            loss = code.assertion_loss(old.subject, [claim.subject for claim in assertions])
+            own = code.assertion_losses(old.subject, [claim.subject for claim in assertions])
             # All assertions of a check have the same evidence and scope.
-            losses += [loss] if loss else comparison.compare(old, assertions[0])
+            losses += own or comparison.compare(old, assertions[0])
             continue
         same = [new for new in unmatched if code.means_the_same(old.subject, new.subject)]
+        if edits.properties.get(old.subject.name, PropertyEdit()).implies_old:
+            same = [new for new in unmatched if new.subject.name == old.subject.name]
         # A property keeps its claim under a new name, but not if its old name now stands for something else.
         namesakes = [new for new in same if new.subject.name == old.subject.name]
         is_renamed = all(new.subject.name != old.subject.name for new in current.claims or ())
         if matches := same if is_renamed else namesakes:
             unmatched.remove(matches[0])
             losses += comparison.compare(old, matches[0])
-            if old.evidence is not EvidenceKind.VIOLATED and (loss := code.detector_loss(old.subject)):
-                losses.append(loss)
+            losses += [] if old.evidence is EvidenceKind.VIOLATED else code.detector_losses(old.subject)
         # A violation that has disappeared is the concern of the check's expected verdict.
         elif old.evidence is not EvidenceKind.VIOLATED or not is_renamed:
             changed.append(old.subject.name)
     for name in changed:
         if any(new.subject.name == name for new in unmatched):
-            losses.append(LostClaim(comparison.check, "redefined", name, "was redefined"))
+            edit = edits.properties.get(name, PropertyEdit())
+            change = "is weaker" if edit.witness else "was redefined"
+            losses.append(LostClaim(comparison.check, "redefined", name, change, (*edit.witness, *edit.diff)))
         else:
             losses.append(LostClaim(comparison.check, "removed", name, "is no longer checked"))
-    return tuple(dict.fromkeys(losses))
+    return tuple(dict.fromkeys(code.without_bystanders(losses)))
 
 
 @dataclass(frozen=True)
@@ -153,12 +168,17 @@ class _ClaimComparison:
             return
         if narrowings := list(_narrowings(old.scope, new.scope)):
             yield LostClaim(self.check, "narrower", name, f"now covers {join_names(narrowings)}")
-        for bound in () if self.has_same_states else new.scope.bounds:
-            if self._is_in_edited_step(bound, old.scope):
-                change = f"may have a tighter bound: the code of {self.code.new.label(bound.steps[0])} changed"
-                yield LostClaim(self.check, "code changed", name, change)
-        for assumption in self._added_assumptions(old.scope, new.scope):
+        bounds = [] if self.has_same_states else list(filter(self._may_be_tighter, new.scope.bounds))
+        in_edited_steps = [bound for bound in bounds if self._is_in_edited_step(bound, old.scope)]
+        for action in (bound.steps[0] for bound in in_edited_steps):
+            change = f"may have a tighter bound: the code of {self.code.new.label(action)} changed"
+            yield LostClaim(self.check, "code changed", name, change, self.code.edit_of(action).diff)
+        others = [bound for bound in bounds if bound not in in_edited_steps]
+        for assumption in self._added_assumptions(old.scope, replace(new.scope, bounds=tuple(others))):
             yield LostClaim(self.check, "assumption", name, f"now assumes {assumption}")
+
+    def _may_be_tighter(self, bound: Fingerprinted) -> bool:
+        return not bound.steps or not self.code.edit_of(bound.steps[0]).keeps_bounds
 
     def _is_in_edited_step(self, bound: Fingerprinted, old: ClaimScope) -> bool:
         """Return True if a `within` has kept its text and its action, but not the code that leads to it."""
@@ -177,8 +197,7 @@ class _ClaimComparison:
         if kinds := [kind for kind in new.possible_failures if kind not in assumed]:
             yield f"that no step fails ({', '.join(kinds)})"
         recorded = (*old.fairness, *old.bounds)
-        bounds = [bound for bound in new.bounds if not self._is_in_edited_step(bound, old)]
-        for assumption in (*new.fairness, *(() if self.has_same_states else bounds)):
+        for assumption in (*new.fairness, *new.bounds):
             if not any(self.code.means_the_same(before, assumption) for before in recorded):
                 is_edited = any(before.name == assumption.name for before in recorded)
                 yield f"a changed version of {assumption.name}" if is_edited else assumption.name

@@ -147,12 +147,16 @@ class SuiteClaim:
 
 @dataclass(frozen=True)
 class LostClaim:
-    """A way in which a `check` claims less than its baseline. `change` describes it, after the `subject`."""
+    """A way in which a `check` claims less than its baseline. `change` describes it, after the `subject`.
+
+    `details` are the lines of a state that shows the loss, or of the diff behind it.
+    """
 
     check: str
     kind: Literal["check removed", "removed", "redefined", "code changed", "weaker", "narrower", "assumption"]
     subject: str
     change: str
+    details: tuple[str, ...] = field(default=(), compare=False)
 
     def __str__(self) -> str:
         return f"{self.subject} {self.change}"

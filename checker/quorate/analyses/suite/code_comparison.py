@@ -10,14 +10,16 @@ from functools import cached_property
 
 from quorate.analyses.suite.baseline import CheckRecord
 from quorate.analyses.suite.claims import Fingerprinted, LostClaim, StepCode
+from quorate.analyses.suite.edits.findings import NO_FINDINGS, ActionEdit, EditFindings
 from quorate.data.errors import join_names
 
 
 class CodeComparison:
     """The renamed variables, and the renamed and changed actions, between two records of a `check`."""
 
-    def __init__(self, check: str, old: CheckRecord, new: CheckRecord) -> None:
+    def __init__(self, check: str, old: CheckRecord, new: CheckRecord, edits: EditFindings = NO_FINDINGS) -> None:
         self.check = check
+        self.edits = edits
         self.old = old.code or StepCode()
         self.new = new.code or StepCode()
         self.renamed_variables = _renamings(old.variables, new.variables)
@@ -32,6 +34,9 @@ class CodeComparison:
             if same := next((other for other in candidates if self._has_same_code(action, after[other])), None):
                 self.unchanged.add(same)
                 self.renamed_actions |= {} if same == name else {name: same}
+        self.renamed_actions |= edits.renamed_actions
+        self._direct: set[LostClaim] = set()
+        """The losses whose claim lives in the edited function itself."""
 
     @property
     def is_unchanged(self) -> bool:
@@ -49,33 +54,49 @@ class CodeComparison:
             action, slash, number = step.partition("/")
             yield self.renamed_actions.get(action, action) + slash + number
 
-    def assertion_loss(self, old: Fingerprinted, assertions: Sequence[Fingerprinted]) -> LostClaim | None:
-        """Return None if an assertion still runs in each of its places, and none of those actions has changed."""
+    def edit_of(self, action: str) -> ActionEdit:
+        return self.edits.actions.get(action, ActionEdit())
+
+    def assertion_losses(self, old: Fingerprinted, assertions: Sequence[Fingerprinted]) -> list[LostClaim]:
+        """Return nothing if an assertion still runs in each of its places, and no check around it has changed."""
         checked = {step for new in assertions for step in new.steps if _action(step) in self.unchanged}
         affected = Counter(_action(step) for step in self._renamed_steps(old) if step not in checked)
         if not affected:
-            # A detector can reach the assertion through a local or an enclosing condition.
-            actions = [action for action in self.old.actions if action.name in map(_action, old.steps)]
-            loss = self.detector_loss(
-                replace(old, variables=tuple(name for item in actions for name in item.variables))
-            )
-            return self.detector_loss(old) or (loss and replace(loss, kind="code changed"))
-        # The claim is lost either way. The rest only chooses the most precise wording.
+            return self._indirect_losses(old)
         namesakes = [new for new in assertions if _rule(new) == _rule(old)]
         successors = namesakes or [new for new in assertions if self._has_same_code(old, new)]
         # An assertion without a message is named by its condition.
-        successors = successors or [new for new in assertions if new.steps == old.steps and "`" in old.name]
+        steps = tuple(self._renamed_steps(old))
+        successors = successors or [new for new in assertions if new.steps == steps and "`" in old.name]
         missing = affected - Counter(_action(step) for new in successors for step in new.steps)
+        diff = tuple(line for edit in dict.fromkeys(self.edit_of(name).diff for name in missing) for line in edit)
         if not successors or (missing and all(old.name.endswith(f" in {action}") for action in missing)):
-            return LostClaim(self.check, "removed", old.name, "is no longer checked")
+            return [LostClaim(self.check, "removed", old.name, "is no longer checked", diff)]
         if missing:
-            return LostClaim(self.check, "removed", old.name, f"runs in fewer places in {self._labels(missing)}")
-        if not any(self._has_same_code(old, new) for new in successors):
-            return LostClaim(self.check, "redefined", old.name, "was redefined")
-        return self._changed_code(old.name, affected)
+            return [
+                LostClaim(self.check, "removed", old.name, f"runs in fewer places in {self._labels(missing)}", diff)
+            ]
+        losses = self._changed_code(old, affected)
+        if any(self._has_same_code(old, new) for new in successors):
+            return losses or self._indirect_losses(old)
+        if self.edits.actions.keys().isdisjoint(affected):
+            return [LostClaim(self.check, "redefined", old.name, "was redefined")]
+        return [self._as_redefined(loss) for loss in losses] or self._indirect_losses(old)
 
-    def detector_loss(self, subject: Fingerprinted) -> LostClaim | None:
-        """Return None if no action has changed that writes a detector on which a property depends."""
+    def _as_redefined(self, loss: LostClaim) -> LostClaim:
+        redefined = replace(loss, kind="redefined")
+        self._direct |= {redefined} if loss in self._direct else set()
+        return redefined
+
+    def _indirect_losses(self, assertion: Fingerprinted) -> list[LostClaim]:
+        # A detector can reach the assertion through a local or an enclosing condition.
+        actions = [action for action in self.old.actions if action.name in map(_action, assertion.steps)]
+        wider = replace(assertion, variables=tuple(name for item in actions for name in item.variables))
+        losses = self.detector_losses(wider, named=assertion)
+        return self.detector_losses(assertion) or [replace(loss, kind="code changed") for loss in losses]
+
+    def detector_losses(self, subject: Fingerprinted, named: Fingerprinted | None = None) -> list[LostClaim]:
+        """Return nothing if no check has changed in the actions that write a detector on which a property depends."""
         current = {detector.name: detector for detector in self.new.detectors}
         changed: list[str] = []
         for old in self._detectors_of(subject):
@@ -83,12 +104,17 @@ class CodeComparison:
             writers = list(self._renamed_steps(old))
             if new is not None and old.name in subject.variables and (former := set(writers) - set(new.steps)):
                 change = f"was redefined: {self.new.label(min(former))} no longer writes {new.name}"
-                return LostClaim(self.check, "redefined", subject.name, change)
+                return [LostClaim(self.check, "redefined", subject.name, change, self.edit_of(min(former)).diff)]
             if new is not None and new.digest != old.digest:
                 change = f"was redefined: {new.name} has another initial value"
-                return LostClaim(self.check, "redefined", subject.name, change)
+                return [LostClaim(self.check, "redefined", subject.name, change)]
             changed += [action for action in (*writers, *(new.steps if new else ())) if action not in self.unchanged]
-        return self._changed_code(subject.name, changed) if changed else None
+        return self._changed_code(named or subject, changed)
+
+    def without_bystanders(self, losses: Sequence[LostClaim]) -> list[LostClaim]:
+        """Name only the claims that live in an edited function, if there are any, and not all that share its action."""
+        explained = {loss.change for loss in losses if loss in self._direct}
+        return [loss for loss in losses if loss in self._direct or loss.change not in explained]
 
     def _detectors_of(self, subject: Fingerprinted) -> list[Fingerprinted]:
         """Return the detectors that a property reads, and those from which they may be computed."""
@@ -112,9 +138,21 @@ class CodeComparison:
     def _labels(self, actions: Iterable[str]) -> str:
         return join_names(sorted(set(map(self.new.label, actions))))
 
-    def _changed_code(self, subject: str, actions: Iterable[str]) -> LostClaim:
-        change = f"may be redefined: the code of {self._labels(actions)} changed"
-        return LostClaim(self.check, "code changed", subject, change)
+    def _changed_code(self, subject: Fingerprinted, actions: Iterable[str]) -> list[LostClaim]:
+        """Return a loss for each edited check of the changed `actions`, and one for those that were not cleared."""
+        edits = {action: self.edit_of(action) for action in actions}
+        losses = []
+        for function in dict.fromkeys(function for edit in edits.values() for function in edit.checks):
+            change = f"may be weaker: the check in {function.name} was edited"
+            losses.append(LostClaim(self.check, "code changed", subject.name, change, function.diff))
+            if subject.name.endswith(f" in {function.name}") or not function.detectors.isdisjoint(subject.variables):
+                self._direct.add(losses[-1])
+        if doubtful := [action for action, edit in edits.items() if not edit.keeps_claims and not edit.checks]:
+            functions = dict.fromkeys(function for action in doubtful for function in edits[action].others)
+            diff = tuple(line for function in functions for line in function.diff)
+            change = f"may be redefined: the code of {self._labels(doubtful)} changed"
+            losses.append(LostClaim(self.check, "code changed", subject.name, change, diff))
+        return losses
 
 
 def _action(step: str) -> str:

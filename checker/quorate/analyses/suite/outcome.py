@@ -54,10 +54,11 @@ class BaselineCounts:
 @dataclass(frozen=True)
 class BaselineChanges:
     """The differences from a baseline without their counts: `facts` such as a removed action or a changed verdict,
-    and the actions whose number of steps changed."""
+    the actions whose number of steps changed, and those that differ only according to z3."""
 
     facts: tuple[str, ...] = ()
     recounted_actions: tuple[str, ...] = ()
+    differing_actions: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -65,6 +65,11 @@ class SuiteResult(Renderable):
         return (*self.removed, *(loss for outcome in self.outcomes for loss in outcome.lost))
 
     @property
+    def accepted_losses(self) -> tuple[LostClaim, ...]:
+        """The lost claims that this run has written into its baselines."""
+        return tuple(loss for update in self.updates for loss in update.accepted)
+
+    @property
     def departures(self) -> list[tuple[SuiteCheck, RuleDeparture]]:
         """For each design choice that a model violates, the shortest trace and the check that found it."""
         found = [(outcome.check, departure) for outcome in self.outcomes for departure in outcome.departures]

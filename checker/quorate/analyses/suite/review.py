@@ -13,8 +13,10 @@ from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claim_comparison import compare_with_record, find_record, newly_big_checks, removed_checks
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.edits.examiner import EditExaminer
+from quorate.analyses.suite.edits.findings import NO_FINDINGS
 from quorate.analyses.suite.further_violations import with_further_violations
-from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
 from quorate.analyses.suite.update import read_for_update, update_baseline
 from quorate.data.errors import Exit
@@ -28,7 +30,7 @@ class SuiteBaselines:
         self, suites: Sequence[Suite], selected: Sequence[SuiteCheck] = (), *, is_update: bool = False
     ) -> None:
         self.suites = suites
-        self.is_update = is_update
+        self._has_cleared_edits = False
         self.by_suite: dict[Path, Baseline] = {}
         for suite in suites:
             if is_update:
@@ -55,11 +57,24 @@ class SuiteBaselines:
 
     def compare(self, outcome: CheckOutcome) -> CheckOutcome:
         """Add the differences from a check's record to its outcome."""
-        record = find_record(outcome.check, self.by_suite[outcome.check.origin.suite].records) or CheckRecord()
+        record = self._record(outcome) or CheckRecord()
         checks = [check for suite in self.suites if suite.path == outcome.check.origin.suite for check in suite.checks]
-        outcome = with_further_violations(outcome, checks, record.counts)
-        compared = compare_with_record(outcome, record)
-        return replace(outcome, accepted=compared.lost) if self.is_update else compared
+        return compare_with_record(with_further_violations(outcome, checks, record.counts), record)
+
+    def _record(self, outcome: CheckOutcome) -> CheckRecord | None:
+        return find_record(outcome.check, self.by_suite[outcome.check.origin.suite].records)
+
+    def with_examined_edits(self, outcomes: Sequence[CheckOutcome], examiner: EditExaminer) -> tuple[CheckOutcome, ...]:
+        """Compare the outcomes again, with what the recorded version of each model reveals."""
+        checks = [(outcome, self._record(outcome)) for outcome in outcomes]
+        revised = []
+        for (outcome, record), edits in zip(checks, examiner.examine(checks), strict=True):
+            compared = (
+                outcome if record is None or edits == NO_FINDINGS else compare_with_record(outcome, record, edits)
+            )
+            self._has_cleared_edits |= compared.is_as_expected and not outcome.is_as_expected
+            revised.append(compared)
+        return tuple(revised)
 
     def removed_checks(self, suite: Suite) -> dict[str, LostClaim]:
         """Return, by name, the recorded checks that a suite no longer has."""
@@ -81,8 +96,15 @@ class SuiteBaselines:
         notes = [f"the action {old} was renamed to {new}" for old, new in renamed]
         return replace(result, notes=(*result.notes, *notes, *self._advice(result)))
 
-    def update(self, result: SuiteResult) -> SuiteResult:
-        """Rewrite the baselines if the run is verified."""
+    def update(self, result: SuiteResult, *, accepts_losses: bool) -> SuiteResult:
+        """Rewrite the baselines if the run is verified, and loses no claim unless it `accepts_losses`."""
+        if (
+            not accepts_losses
+            and result.answer is SuiteAnswer.VERIFIED
+            and (reviewed := self.review(result)).lost_claims
+        ):
+            return replace(reviewed, notes=("the baseline was not updated, because claims were lost", *reviewed.notes))
+        result = replace(result, outcomes=tuple(map(_as_accepted, result.outcomes)))
         if result.answer is not SuiteAnswer.VERIFIED:
             return replace(
                 result, notes=(*result.notes, f"the baseline was not updated, because the answer is {result.answer}")
@@ -95,8 +117,7 @@ class SuiteBaselines:
             removed = {} if result.is_partial or suite.unloadable else self.removed_checks(suite)
             accepted = (*removed.values(), *(loss for outcome in outcomes for loss in outcome.accepted))
             accepted += tuple(newly_big_checks(suite, self.by_suite[suite.path].records))
-            update = update_baseline(suite, outcomes, removed)
-            updates.append(update if update.error else replace(update, accepted=accepted))
+            updates.append(update_baseline(suite, outcomes, removed, accepted))
         notes = [f"{old.damage}; it was regenerated" for old in self.by_suite.values() if old.damage]
         return replace(result, updates=tuple(updates), notes=(*result.notes, *notes))
 
@@ -134,11 +155,19 @@ class SuiteBaselines:
             yield _waiver_advice(result)
         elif result.exit_code != Exit.HOLDS:
             # A check that --only left out, such as the proof, might reject the change.
-            yield (
-                "run the whole suite before you accept the change"
-                if result.is_partial
-                else describe_note(BaselineDiffers())
-            )
+            if result.is_partial:
+                yield "run the whole suite before you accept the change"
+            else:
+                yield describe_note(BaselineDiffers(loses_claims=bool(result.lost_claims)))
+        elif self._has_cleared_edits:
+            # Until then, each run needs the history, which a shallow clone lacks.
+            yield "the edits lose no claim; record them with `quorate test --update-behavior`"
+
+
+def _as_accepted(outcome: CheckOutcome) -> CheckOutcome:
+    return replace(
+        outcome, accepted=outcome.lost, lost=(), differences=(), changes=BaselineChanges(), upgrade_note=None
+    )
 
 
 def _waiver_advice(result: SuiteResult) -> str:

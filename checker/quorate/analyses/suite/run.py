@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Literal
 
 from quorate.analyses.suite.answer import SuiteAnswer, decide_answer
 from quorate.analyses.suite.base_comparison import compare_with_base
@@ -15,6 +16,7 @@ from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claim_comparison import newly_big_checks
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite, find_suite, read_suite
+from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.hunt import BugHunter
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.outgrown_bounds import BoundAdviser
@@ -67,7 +69,7 @@ def run_suite(
     *,
     only: str | Sequence[str] = (),
     big: bool = False,
-    update: bool = False,
+    update: bool | Literal["behavior"] = False,
     base: str | None = None,
     fail_fast: bool = False,
     fresh: bool = False,
@@ -84,9 +86,9 @@ def run_suite(
 
     `path` is a suite file, its folder, the name of a shipped protocol, or a list of these (default: the suite in the
     working directory). `only` selects checks by patterns of their names, and `big` adds those with `size = "big"`.
-    `update` rewrites the baseline if the run is verified. No other file of the project is written. `fail_fast` stops
-    at the first unexpected result, and `fresh` reuses no result of an earlier run. `base` names a git revision to
-    compare with as well, which does not affect the exit code.
+    `update` rewrites the baseline if the run is verified; with "behavior", only if it also loses no claim. No other
+    file of the project is written. `fail_fast` stops at the first unexpected result, and `fresh` reuses no result of an
+    earlier run. `base` names a git revision to compare with as well, which does not affect the exit code.
 
     `workers` checks run in parallel (default: one per CPU), each for at most `max_time` seconds. `explain_changes`
     compares a model that differs from the baseline with its version in git. `interrupted` replaces Ctrl-C as the stop
@@ -100,7 +102,7 @@ def run_suite(
     suites, snapshot = _load_one_version([path] if isinstance(path, str | Path) else path)
     previous = PreviousVersions(base, snapshot)
     checks = _select_checks(suites, patterns, big=big, max_time=max_time)
-    baselines = SuiteBaselines(suites, checks, is_update=update)
+    baselines = SuiteBaselines(suites, checks, is_update=bool(update))
     base_records = {suite.path: previous.base_records(suite) for suite in suites}
     checks = [baselines.with_needed_claims(check, base_records[check.origin.suite]) for check in checks]
     with (
@@ -118,6 +120,10 @@ def run_suite(
         check_run = _SelectedRun(baselines, previous, cache, snapshot, stopped, observer, fail_fast, later)
         workers = workers or default_workers()
         outcomes = check_run.run(checks, workers)
+        # The baseline describes the commit that last changed it. In a shallow clone, `base` may have the same code.
+        examiner = EditExaminer([previous] if base is None else [PreviousVersions(None, snapshot), previous], stopped)
+        with later.step(PREVIOUS_VERSION_STEP):
+            outcomes = baselines.with_examined_edits(outcomes, examiner)
         adviser = BoundAdviser(workers, stopped, observer.on_hunt)
         with later.step("the search with larger bounds"):
             outcomes = adviser.advise(outcomes)
@@ -131,19 +137,19 @@ def run_suite(
             answer=decide_answer(outcomes),
             left_out=0 if patterns else sum(len(suite.checks) for suite in suites) - len(checks),
             is_partial=bool(patterns) and len(checks) < sum(len(suite.checks) for suite in suites),
-            notes=(*_warnings(outcomes), *adviser.notes, *hunter.notes),
+            notes=(*_warnings(outcomes), *examiner.notes, *adviser.notes, *hunter.notes),
         )
         if update and result.answer is SuiteAnswer.VERIFIED and stopped():
             # An interrupt can cut short a part of a passing check, and then overstate its claims.
             raise StoppedError("interrupted, so the baseline was not updated")
-        result = baselines.update(result) if update else baselines.review(result)
+        result = baselines.update(result, accepts_losses=update != "behavior") if update else baselines.review(result)
         if base is not None:
             result = replace(result, base=compare_with_base(previous, suites, outcomes, stopped))
         # Next to a counterexample or a departure, changes of behavior are only noise.
         if explain_changes and result.answer is not SuiteAnswer.BROKEN and not result.departures:
             since_base = () if result.base is None else result.base.changed
             with later.step(PREVIOUS_VERSION_STEP):
-                result = replace(result, changes=describe_changes(outcomes, since_base, previous, stopped))
+                result = replace(result, changes=describe_changes(result.outcomes, since_base, previous, stopped))
         if not patterns:
             with later.step("the vacuity check"):
                 result = _with_vacuous_invariants(result, stopped)
@@ -187,7 +193,9 @@ def run_single_check(suite: Suite, check: SuiteCheck) -> CheckOutcome:
         # The search absorbed the Ctrl-C, so pass it on.
         raise KeyboardInterrupt
     with snapshot.copy().in_use():
-        return PreviousVersions(None, snapshot).point_at_edit(baselines.compare(outcome))
+        previous = PreviousVersions(None, snapshot)
+        [outcome] = baselines.with_examined_edits([baselines.compare(outcome)], EditExaminer([previous], lambda: False))
+        return previous.point_at_edit(outcome)
 
 
 def find_removed_checks(suite: Suite) -> list[LostClaim]:

@@ -6,12 +6,16 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.analyses.suite.baseline import REGENERATE_HINT, Baseline, CheckRecord, format_baseline, read_baseline
+from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.detectors import DetectorFinder
+from quorate.analyses.suite.loss_entries import group_losses
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.result import BaselineUpdate
 from quorate.data.errors import UsageError
 from quorate.host.user_files import FileChangedError, require_writable, write_user_file
+
+MAX_EARLIER_LOSSES = 20
 
 
 def read_for_update(suite: Suite, selected: Collection[str]) -> Baseline:
@@ -37,31 +41,40 @@ def read_for_update(suite: Suite, selected: Collection[str]) -> Baseline:
     return baseline
 
 
-def update_baseline(suite: Suite, outcomes: Sequence[CheckOutcome], removed: Collection[str]) -> BaselineUpdate:
-    """Record the `outcomes` of a suite, and delete the records of the `removed` checks."""
+def update_baseline(
+    suite: Suite, outcomes: Sequence[CheckOutcome], removed: Collection[str], accepted: tuple[LostClaim, ...] = ()
+) -> BaselineUpdate:
+    """Record the `outcomes` of a suite and the `accepted` losses, and delete the records of the `removed` checks."""
+    sentences = [entry.line for entry in group_losses(accepted)]
     detectors = DetectorFinder(suite.checks)
     fresh = {outcome.check.name: _record(outcome, detectors) for outcome in outcomes}
     try:
-        while (count := _try_update(suite, fresh, removed)) is None:
+        while (count := _try_update(suite, fresh, removed, sentences)) is None:
             pass
     except OSError as error:
         return BaselineUpdate(suite.lock, error=UsageError(f"{suite.lock} cannot be written: {error.strerror}"))
     except UsageError as error:
         return BaselineUpdate(suite.lock, error=error)
-    return BaselineUpdate(suite.lock, count)
+    return BaselineUpdate(suite.lock, count, accepted=accepted)
 
 
-def _try_update(suite: Suite, fresh: Mapping[str, CheckRecord], removed: Collection[str]) -> int | None:
+def _try_update(
+    suite: Suite, fresh: Mapping[str, CheckRecord], removed: Collection[str], losses: Sequence[str]
+) -> int | None:
     """Merge records into the file as it is now. Return their number, or None if another run wrote it meanwhile."""
     path = suite.lock.resolve()
     content = path.read_bytes() if path.exists() else None
-    kept = {name: record for name, record in read_for_update(suite, fresh).records.items() if name not in removed}
+    baseline = read_for_update(suite, fresh)
+    kept = {name: record for name, record in baseline.records.items() if name not in removed}
     records = {**kept, **fresh}
     for check in suite.checks:
         if check.name in records and records[check.name].code is not None:
             records[check.name] = replace(records[check.name], is_big=check.is_big)
+    # A later update in the same pull request must not hide a loss from its reviewer.
+    earlier = baseline.accepted_losses[-MAX_EARLIER_LOSSES:]
+    text = format_baseline(records, [*earlier, *losses])
     try:
-        write_user_file(path, format_baseline(records).encode(), replaces="nothing" if content is None else content)
+        write_user_file(path, text.encode(), replaces="nothing" if content is None else content)
     except (FileChangedError, FileExistsError):
         if not path.is_file():
             raise

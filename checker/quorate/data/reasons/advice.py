@@ -110,8 +110,11 @@ class ChecksNotInBaseline:
     checks: int
 
 
-class BaselineDiffers(Fieldless):
-    """A suite whose verdicts are as expected, but whose models behave differently from the baseline."""
+@dataclass(frozen=True)
+class BaselineDiffers:
+    """A suite whose verdicts are as expected, but whose behavior or claims differ from the baseline."""
+
+    loses_claims: bool = False
 
 
 @dataclass(frozen=True)
@@ -174,8 +177,10 @@ def describe_note(note: AdviceNote) -> str:
             return "`quorate prove` allows more time"
         case ChecksNotInBaseline(checks):
             return f"{_count_checks(checks)} not in the baseline yet; run `quorate test --update` to record the results"
+        case BaselineDiffers(loses_claims=True):
+            return "review each lost claim; `quorate test --update` accepts them, and notes that in the baseline"
         case BaselineDiffers():
-            return "if the change is intended, run `quorate test --update` to accept it"
+            return "if the change is intended, run `quorate test --update-behavior` to accept it"
         case MissingDecorator(diagnostic):
             return f"{diagnostic.message}: {diagnostic.hint}"
         case HiddenBugWarning(diagnostic):

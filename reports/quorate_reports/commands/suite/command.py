@@ -46,7 +46,10 @@ class TestOptions:
     suites: tuple[str, ...] = variadic_argument(
         "SUITE", "A file, its folder, or a shipped protocol.  [default: quorate.toml, or pyproject.toml]"
     )
-    update: bool = option("--update", "Record a verified run in the baseline, quorate.lock.", default=False)
+    update: bool = option(
+        "--update", "Record a verified run in the baseline, quorate.lock, even if it loses claims.", default=False
+    )
+    update_behavior: bool = option("--update-behavior", "Like --update, but only if no claim is lost.", default=False)
     base: str | None = option(
         "--base", "Also report the changes in behavior and claims since a git revision.", metavar="REVISION"
     )
@@ -84,7 +87,7 @@ def run(options: TestOptions, page: TextPage, errors: TextPage, interrupted: Cal
             options.suites,
             only=options.only,
             big=options.all,
-            update=options.update,
+            update="behavior" if options.update_behavior else options.update,
             base=options.base or (pull_request_base() if options.format == "github" else None),
             fail_fast=options.fail_fast,
             fresh=options.fresh,
@@ -95,7 +98,8 @@ def run(options: TestOptions, page: TextPage, errors: TextPage, interrupted: Cal
             interrupted=interrupted,
             observer=progress,
         )
-    _write_report(SuiteReport(result, shell_command("test", replace(options, update=False))), options.format, text)
+    reproduce = shell_command("test", replace(options, update=False, update_behavior=False))
+    _write_report(SuiteReport(result, reproduce), options.format, text)
     for update in result.updates:
         if update.error is not None:
             text.report_error(update.error.message)

@@ -13,6 +13,7 @@ from quorate.data.errors import QuorateError, Span, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.trace import Trace
 from quorate.host.optional_step import OptionalStep
+from quorate_reports.commands.suite.losses import entries_to_text
 from quorate_reports.commands.suite.markdown import format_markdown
 from quorate_reports.commands.suite.report import SuiteReport, list_findings
 from quorate_reports.commands.suite.text import SuiteTextWriter
@@ -58,7 +59,7 @@ def github_annotations(report: SuiteReport) -> Iterator[str]:
     if (base := report.result.base) is not None and base.notes:
         yield annotation("warning", "\n".join(base.notes), title="Not compared with the base")
     if report.base_losses:
-        yield annotation("warning", "\n".join(report.base_losses), title="Lost claims that the baseline accepts")
+        yield annotation("warning", entries_to_text(report.base_losses), title="Lost claims that the baseline accepts")
     yield from (_change_annotation("notice", change) for change in report.result.changes if change.is_accepted)
     expected = [outcome.check for outcome in report.outcomes if outcome.is_expected_violation]
     if known := [check.label for check in expected if check.is_known_violation]:
@@ -71,7 +72,7 @@ def github_annotations(report: SuiteReport) -> Iterator[str]:
 
 def _error_annotations(report: SuiteReport) -> Iterator[str]:
     if report.losses:
-        yield annotation("error", "\n".join(report.losses), title="Lost claims")
+        yield annotation("error", entries_to_text(report.losses), title="Lost claims")
     # One edit often breaks many checks, and its line needs only one annotation.
     by_cause: dict[object, list[CheckOutcome]] = {}
     for outcome in report.failures:

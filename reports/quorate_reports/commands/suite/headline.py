@@ -21,34 +21,38 @@ MAX_NAMED_LOSSES = 3
 
 
 def format_suite_headline(result: SuiteResult) -> str:
-    answer = result.answer.capitalize() + (" (partial run)" if result.is_partial else "")
+    partial = " (partial run)" if result.is_partial else ""
+    answer = result.answer.capitalize() + partial
     if not _is_weaker(result):
         return printable(f"{answer}: {_reason(result)}")
     if result.departures:
         rules = [f'"{departure.rule}"' for _, departure in result.departures]
-        lost = ", and claims were lost" if _certain(result.lost_claims) else ""
+        lost = ", and claims were lost" if result.lost_claims else ""
         return printable(f"{answer}, but departs from the rule{'s' if rules[1:] else ''} {join_names(rules)}{lost}")
-    losses = describe_losses(_certain(result.lost_claims), with_checks=False)
-    if len(losses) > MAX_NAMED_LOSSES:
-        losses[MAX_NAMED_LOSSES:] = [f"and {len(losses) - MAX_NAMED_LOSSES} more"]
-    return f"{answer}, but claims were lost: {'; '.join(losses)}"
+    heading, losses = _leading_losses(result)
+    lines = describe_losses(losses, with_checks=False)
+    if len(lines) > MAX_NAMED_LOSSES:
+        lines[MAX_NAMED_LOSSES:] = [f"and {len(lines) - MAX_NAMED_LOSSES} more"]
+    return f"{printable(heading)}{partial}: {'; '.join(lines)}"
 
 
 def headline_style(result: SuiteResult) -> str:
-    # A change of behavior explains why code changed. Without one, a weakened check is more likely.
-    is_unexplained = result.lost_claims and not any(outcome.differences for outcome in result.outcomes)
-    if _is_weaker(result) or (result.answer is SuiteAnswer.VERIFIED and is_unexplained):
+    if _is_weaker(result):
         return WARN
     return {SuiteAnswer.VERIFIED: GOOD, SuiteAnswer.UNDECIDED: WARN}.get(result.answer, BAD)
 
 
 def _is_weaker(result: SuiteResult) -> bool:
-    return result.answer is SuiteAnswer.VERIFIED and bool(_certain(result.lost_claims) or result.departures)
+    return result.answer is SuiteAnswer.VERIFIED and bool(_leading_losses(result)[1] or result.departures)
 
 
-def _certain(losses: Sequence[LostClaim]) -> list[LostClaim]:
-    """Omit the claims whose code changed in a way that may be harmless."""
-    return [loss for loss in losses if loss.kind != "code changed"]
+def _leading_losses(result: SuiteResult) -> tuple[str, Sequence[LostClaim]]:
+    """Return the losses that the headline names, with its first words."""
+    if result.accepted_losses:
+        return "Lost claims were accepted", result.accepted_losses
+    if result.lost_claims or result.base is None:
+        return "Claims were lost", result.lost_claims
+    return f"Claims were lost since {result.base.revision}", result.base.lost
 
 
 def _reason(result: SuiteResult) -> str:
@@ -88,16 +92,10 @@ def _describe_open_checks(failures: Sequence[CheckOutcome]) -> str:
 
 def _caveat(result: SuiteResult) -> str | None:
     base = result.base
-    if base is not None and _certain(base.lost):
-        return f"claims were lost since {base.revision}"
     if any(outcome.differences for outcome in result.outcomes):
         return "the behavior changed"
     if base is not None and base.changed:
         return f"the behavior changed since {base.revision}"
-    if subjects := {loss.subject for loss in result.lost_claims}:
-        return f"the code of {pluralize(len(subjects), 'claim')} changed"
-    if base is not None and (subjects := {loss.subject for loss in base.lost}):
-        return f"the code of {pluralize(len(subjects), 'claim')} changed since {base.revision}"
     if base is not None and base.notes:
         return f"the comparison with {base.revision} is incomplete"
     if not any(claim.evidence.is_decided for outcome in result.outcomes for claim in outcome.claims):

@@ -10,6 +10,7 @@ from xml.sax.saxutils import escape, quoteattr
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
+from quorate_reports.commands.suite.losses import entries_to_text, loss_entries
 from quorate_reports.commands.suite.report import SuiteReport, list_findings
 from quorate_reports.text.trace import trace_to_text
 from quorate_reports.text.values import printable
@@ -35,18 +36,20 @@ def format_junit(report: SuiteReport) -> str:
         lines.append(f'    <testcase classname="baseline" name={_xml_attr(loss.check)}>')
         lines.append(f"      <failure message={_xml_attr(str(loss))}/>")
         lines.append("    </testcase>")
-    if comparison := "\n".join(_base_lines(report)):
+    if comparison := "\n".join(_comparison_lines(report)):
         lines.append(f"    <system-out>{escape(_xml_safe(comparison))}</system-out>")
     return "\n".join([*lines, "  </testsuite>", "</testsuites>"])
 
 
-def _base_lines(report: SuiteReport) -> Iterator[str]:
-    """Yield the comparison with `--base`. It is no test case, because it does not affect the exit code."""
+def _comparison_lines(report: SuiteReport) -> Iterator[str]:
+    """Yield the lost claims, and the comparison with `--base`, which is no test case: it leaves the exit code alone."""
     base = report.result.base
+    if base is not None or report.claim_changes:
+        yield report.headline
+    for label, entries in report.claim_changes:
+        yield from (f"{label}: {entries_to_text([entry])}" for entry in entries)
     if base is None:
         return
-    yield report.headline
-    yield from (f"{label}: {line}" for label, lines in report.claim_changes for line in lines)
     for outcome in base.changed:
         yield f'changed since {base.revision} in "{outcome.check.label}": {"; ".join(outcome.differences)}'
     yield from base.notes
@@ -63,9 +66,9 @@ def _element_name(outcome: CheckOutcome) -> str | None:
 def _details(outcome: CheckOutcome) -> str:
     traces = [outcome.counterexample] if outcome.problems else [item.trace for item in outcome.departures]
     steps = "\n".join(trace_to_text(trace) for trace in traces if trace is not None)
-    return "\n".join(
-        filter(None, [*list_findings(outcome), outcome.error, steps, f"reproduce: {outcome.check.command}"])
-    )
+    evidence = [line for entry in loss_entries(outcome.lost) for line in entry.details]
+    parts = [*list_findings(outcome), *evidence, outcome.error, steps, f"reproduce: {outcome.check.command}"]
+    return "\n".join(filter(None, parts))
 
 
 def _junit_classname(model: str) -> str:

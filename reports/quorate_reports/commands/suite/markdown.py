@@ -15,12 +15,11 @@ from quorate_reports.text.wording import format_duration
 def format_markdown(report: SuiteReport, diagram: str = "") -> str:
     """Return the answer, the lost claims and the cause of a failure, then `diagram`, the summary and all checks."""
     blocks = [f"**{escape_markdown(report.headline)}** ({count_checks(report)})"]
-    changes = [
-        f"* **{escape_markdown(label)}**: {escape_markdown(line)}"
-        for label, lines in report.claim_changes
-        for line in lines
-    ]
-    blocks += ["\n".join(changes), *_causes(report), diagram.strip()]
+    for label, entries in report.claim_changes:
+        for entry in entries:
+            blocks += [f"**{escape_markdown(label)}**: {escape_markdown(entry.line)}"]
+            blocks += [_code_block(list(entry.details), "diff")]
+    blocks += [*_causes(report), diagram.strip()]
     blocks += ["\n".join(_summary_items(report)), "\n".join(_table_lines(report)), code_span(report.reproduce)]
     return "\n\n".join(filter(None, blocks))
 

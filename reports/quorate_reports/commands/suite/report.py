@@ -11,6 +11,7 @@ from quorate.analyses.suite.base_comparison import BaseComparison
 from quorate.analyses.suite.baseline import COUNT_FIELDS
 from quorate.analyses.suite.checks import ProofCheck
 from quorate.analyses.suite.claims import ASSERTION, SuiteClaim
+from quorate.analyses.suite.loss_entries import LossEntry
 from quorate.analyses.suite.outcome import CheckOutcome, outcome_exit_code
 from quorate.analyses.suite.result import SuiteResult
 from quorate.analyses.suite.vacuity import VacuousInvariant
@@ -20,7 +21,7 @@ from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate_reports.commands.prove.assumptions import proof_remarks
 from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.commands.suite.headline import format_suite_headline, headline_style
-from quorate_reports.commands.suite.losses import describe_losses
+from quorate_reports.commands.suite.losses import describe_losses, loss_entries
 from quorate_reports.commands.suite.lost_proof import explain_lost_proof
 from quorate_reports.commands.suite.summary import RunSummary, summarize
 from quorate_reports.formats.limits_json import limits_to_data
@@ -49,23 +50,24 @@ class SuiteReport:
         return headline_style(self.result)
 
     @property
-    def losses(self) -> list[str]:
-        return describe_losses(self.result.lost_claims)
+    def losses(self) -> list[LossEntry]:
+        return loss_entries(self.result.lost_claims)
 
     @property
-    def base_losses(self) -> list[str]:
+    def base_losses(self) -> list[LossEntry]:
         """The claims that were lost since `--base`, and that the baseline has accepted."""
         lost = () if self.result.base is None else self.result.base.lost
-        return describe_losses([loss for loss in lost if loss not in self.result.lost_claims])
+        return loss_entries([loss for loss in lost if loss not in self.result.lost_claims])
 
     @property
-    def claim_changes(self) -> list[tuple[str, list[str]]]:
+    def claim_changes(self) -> list[tuple[str, list[LossEntry]]]:
         """The lost and gained claims, in groups with a label."""
-        groups = [("lost", self.losses)]
+        groups = [("lost", self.losses), ("lost and accepted", loss_entries(self.result.accepted_losses))]
         if (base := self.result.base) is not None:
             since = f"since {printable(base.revision)}"
-            groups += [(f"lost {since}", self.base_losses), (f"gained {since}", list(map(printable, base.gained)))]
-        return [(label, lines) for label, lines in groups if lines]
+            gained = [LossEntry(printable(line)) for line in base.gained]
+            groups += [(f"lost {since}", self.base_losses), (f"gained {since}", gained)]
+        return [(label, entries) for label, entries in groups if entries]
 
     @cached_property
     def summary(self) -> RunSummary:
@@ -75,8 +77,6 @@ class SuiteReport:
         result = self.result
         notes = [*result.notes, *(() if result.base is None else result.base.notes)]
         notes += dict.fromkeys(line for outcome in self.outcomes for line in _proof_notes(outcome, verbose=verbose))
-        accepted = [loss for update in result.updates for loss in update.accepted]
-        notes += [f"accepted: {line}" for line in describe_losses(accepted)]
         if result.left_out:
             notes.append(describe_note(BigChecksSkipped(result.left_out)))
         if result.is_partial:
@@ -146,6 +146,7 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
         "stale": list(report.result.stale),
         "partial": report.result.is_partial,
         "lost_claims": [asdict(loss) for loss in report.result.lost_claims],
+        "accepted_losses": [asdict(loss) for loss in report.result.accepted_losses],
         "base": None if report.result.base is None else _base_to_data(report.result.base),
         "new": list(report.result.new),
         "left_out": report.result.left_out,

@@ -25,12 +25,13 @@ from quorate_reports.commands.suite.html import REPORT_FILENAME, render_suite_pa
 from quorate_reports.commands.suite.lost_proof import obligation_traces
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
 from quorate_reports.commands.suite.table import SavedViolation, write_results, write_summary_rows, write_violations
-from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
+from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.steps import step_to_text
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import VERDICT_MARKS, trace_headline
 
+DIFF_STYLES = {"-": BAD, "+": GOOD}
 MAX_ROWS_WHEN_BROKEN = 4
 MAX_DIFFERENCES = 8
 """The number of baseline differences printed per check or model. The other report formats list all of them."""
@@ -65,17 +66,13 @@ class SuiteTextWriter:
             # `quorate show` opens the newest trace.
             with suppress(OSError):
                 os.utime(path)
+        self._write_claim_changes(report)
         for check, departure in report.result.departures:
             self._write_departure(check, departure, with_trace=not report.failures)
         for change in report.result.changes:
             self._write_change(change)
         if self.verbose:
             self._write_tables(report, violations)
-        for label, lines in report.claim_changes:
-            for line in lines:
-                page.line((f"{label}: ", WARN), line)
-        if report.claim_changes:
-            page.blank()
         self._write_answer(report)
         for note in report.notes(verbose=self.verbose):
             page.line(("note: ", WARN), printable(note))
@@ -85,6 +82,15 @@ class SuiteTextWriter:
             page.line(("note: ", WARN), f"{step} was cut short")
         if report.result.exit_code:
             page.verbatim(f"reproduce: {report.reproduce}")
+
+    def _write_claim_changes(self, report: SuiteReport) -> None:
+        for label, entries in report.claim_changes:
+            for entry in entries:
+                self.page.line((f"{label}: ", WARN), entry.line)
+                for line in entry.details:
+                    self.page.line((line, DIFF_STYLES.get(line[:1], "")), indent=4, wraps=False)
+        if report.claim_changes:
+            self.page.blank()
 
     def _abortable(self, step: str) -> AbstractContextManager[None]:
         """Let Ctrl-C end a step that draws diagrams, of which a large suite has dozens."""

@@ -102,6 +102,12 @@ class ParameterizedSolver(ModelFormulas):
         except z3.Z3Exception as z3_error:
             return QueryAnswer("unknown", time.perf_counter() - start, why=SolverGaveUp(str(z3_error)))
 
+    def refutes(self, claim: BoolTerm, seconds: float) -> bool:
+        """Return True if no well-typed state of any size satisfies a formula."""
+        query, start = Query("trivial", -1, seconds=seconds), time.perf_counter()
+        answer = self._refute([claim], {}, query, start)
+        return self._retry_with_counts(answer, [claim], {}, query, start).status == "yes"
+
     def _check_trivial(self, query: Query, start: float) -> QueryAnswer:
         """Check whether a property holds in every well-typed state."""
         if self.properties[query.goal].is_step_invariant:

@@ -1,0 +1,128 @@
+"""The comparison of two versions of an action by z3, in all well-typed states of one instance."""
+
+from __future__ import annotations
+
+import enum
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+
+from quorate.analyses.suite.edits.shared_state import InstancePair, OtherTypesError, SharedState, satisfy
+from quorate.compiler import ir
+from quorate.compiler.ir_walk import read_set, write_set
+from quorate.host.deadline import Deadline
+from quorate.smt.statements import SymbolicExecutor, encode_action
+from quorate.smt.terms import BoolTerm, and_, bool_ite, not_, or_
+from quorate.smt.type_encodings import encoder_for
+from quorate.smt.values import Value
+
+
+class StepRelation(enum.IntEnum):
+    """The relation between two versions of an action. Over several instances, the greatest one counts."""
+
+    EQUIVALENT = enum.auto()
+    OTHER_TYPES = enum.auto()
+    DIFFERENT = enum.auto()
+    UNDECIDED = enum.auto()
+    EVADES_CHECK = enum.auto()
+    """A step is the same for the protocol, but no longer runs a check, or gives it another result."""
+
+
+@dataclass(frozen=True)
+class StepComparison:
+    relation: StepRelation
+    keeps_bounds: bool = False
+
+    def combined(self, other: StepComparison) -> StepComparison:
+        return StepComparison(max(self.relation, other.relation), self.keeps_bounds and other.keeps_bounds)
+
+
+class _CheckRecorder(SymbolicExecutor):
+    """An executor that records when each check runs. A failed assertion does not end its step."""
+
+    def __init__(self, step: _EncodedStep, system: ir.System, states: Sequence[list[Value]]) -> None:
+        super().__init__(system, states)
+        self.step = step
+
+    def exec_guard(self, kind: str, holds: BoolTerm, site: int) -> None:
+        if kind == "assert":
+            self._note_check(self.system.sites[site].span.text())
+            self.step.fails = or_(self.step.fails, and_(self.running, self.path_condition(), not_(holds)))
+        else:
+            super().exec_guard(kind, holds, site)
+
+    def exec_statement(self, node: ir.Statement) -> None:
+        if isinstance(node, ir.Store | ir.Update) and node.target.variable in self.step.detectors:
+            self._note_check(self.step.detectors[node.target.variable])
+        super().exec_statement(node)
+
+    def _note_check(self, key: object) -> None:
+        self.step.runs[key] = or_(self.step.runs[key], self.path_condition())
+
+
+class _EncodedStep:
+    """One version of a step. `runs` has the condition under which each check runs, and `fails` that of a failure.
+
+    `detectors` maps the index of each detector to its index in the new version.
+    """
+
+    def __init__(self, system: ir.System, action: ir.ActionIR, before: list[Value], detectors: dict[int, int]) -> None:
+        self.detectors = detectors
+        self.runs: dict[object, BoolTerm] = defaultdict(bool)
+        self.fails: BoolTerm = False
+        # Arguments without names get the same symbols in both versions.
+        unnamed = replace(action, choices=tuple(replace(choice, name="") for choice in action.choices))
+        recorder = partial(_CheckRecorder, self)
+        self.step = encode_action(replace(system, actions=(unnamed,)), 0, before, "argument", make_executor=recorder)
+        self.has_error = or_(*(condition for _, condition in self.step.faults))
+
+
+def compare_action(
+    pair: InstancePair,
+    systems: tuple[ir.System, ir.System],
+    actions: tuple[ir.ActionIR, ir.ActionIR],
+    detectors: Collection[str],
+    deadline: Deadline,
+) -> StepComparison:
+    """Compare an action of each system. `detectors` has old names. Raises CannotEncode if z3 cannot decide."""
+    before, after = ([choice.domain.type for choice in action.choices] for action in actions)
+    if not pair.are_same_types(before, after):
+        raise OtherTypesError("the arguments have changed")
+    written = [write_set(action) | ({action.receives} - {None}) for action in actions]
+    old_used, new_used = (read_set(action) | writes for action, writes in zip(actions, written, strict=True))
+    # A variable that only the new version writes is compared with its unchanged value.
+    new_names = {systems[1].variables[index][0] for index in written[1]}
+    old_names = enumerate(name for name, _ in systems[0].variables)
+    old_used |= {index for index, name in old_names if pair.renamed.get(name, name) in new_names}
+    state = SharedState(pair, systems, (old_used, new_used), "state")
+    watched = {old: new for old, new in state.shared.items() if systems[0].variables[old][0] in detectors}
+    old = _EncodedStep(systems[0], actions[0], state.old, watched)
+    new = _EncodedStep(systems[1], actions[1], state.new, {index: index for index in watched.values()})
+
+    def agree(indices: Collection[int]) -> BoolTerm:
+        encoders = {index: encoder_for(systems[1].variables[state.shared[index]][1]) for index in indices}
+        return and_(*(item.equal(old.step.after[i], new.step.after[state.shared[i]]) for i, item in encoders.items()))
+
+    def is_possible(*conditions: BoolTerm) -> bool:
+        # A search or a proof reports any runtime error that can occur.
+        premises = state.well_typed, new.step.well_typed, not_(old.has_error), not_(new.has_error)
+        return satisfy(deadline, *premises, or_(*conditions)) is not None
+
+    is_same_step = and_(old.step.enabled, new.step.enabled, agree(state.shared.keys() - watched.keys()))
+    skipped = (and_(runs, not_(new.runs[key])) for key, runs in old.runs.items())
+    evades = and_(is_same_step, or_(*skipped, and_(old.fails, not_(new.fails)), not_(agree(watched))))
+    differs = or_(
+        and_(or_(old.step.enabled, new.step.enabled), not_(is_same_step)),
+        _differ(old.step.pruned, new.step.pruned),
+        and_(is_same_step, _differ(old.fails, new.fails)),
+    )
+    has_own_writes = written[0] - state.shared.keys() or written[1] - set(state.shared.values())
+    if not has_own_writes and not is_possible(evades, differs):
+        return StepComparison(StepRelation.EQUIVALENT, keeps_bounds=True)
+    relation = StepRelation.EVADES_CHECK if is_possible(evades) else StepRelation.DIFFERENT
+    return StepComparison(relation, keeps_bounds=not is_possible(and_(new.step.pruned, old.step.enabled)))
+
+
+def _differ(first: BoolTerm, second: BoolTerm) -> BoolTerm:
+    return bool_ite(first, not_(second), second)

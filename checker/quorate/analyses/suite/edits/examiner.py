@@ -1,0 +1,192 @@
+"""The selection of the edits to examine, and of the old version to compare them with."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import cache, cached_property, partial
+from typing import TYPE_CHECKING
+
+from quorate.analyses.suite.baseline import CheckRecord
+from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.claim_comparison import claims_record, compare_counts
+from quorate.analyses.suite.claims import SuiteClaim
+from quorate.analyses.suite.code_comparison import CodeComparison
+from quorate.analyses.suite.definitions.catalog import property_fingerprints
+from quorate.analyses.suite.definitions.steps import StepSource
+from quorate.analyses.suite.edits.findings import NO_FINDINGS, EditFindings, PropertyEdit
+from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.previous_version import PreviousVersions
+from quorate.data.errors import LoadError, QuorateError, UsageError
+from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.host.optional_step import OptionalStep
+from quorate.language.model import Model, with_history
+from quorate.language.properties.base import Property
+
+if TYPE_CHECKING:
+    from quorate.analyses.suite.edits.shared_state import InstancePair
+
+EXAMINATION_SECONDS = 120.0
+"""The CPU time for all z3 comparisons of a run. After it, the fingerprints alone decide."""
+
+
+@dataclass(frozen=True, eq=False)
+class _RecordedCheck:
+    """A check that has its expected result, and its record."""
+
+    outcome: CheckOutcome
+    record: CheckRecord
+
+    @cached_property
+    def code(self) -> CodeComparison:
+        return CodeComparison("", self.record, claims_record(self.outcome, self.record))
+
+    @property
+    def size(self) -> tuple[bool, int]:
+        """The key that orders the searches by their states, and puts all other checks last."""
+        counts = self.outcome.counts
+        return counts is None or counts.stopped_early, 0 if counts is None else counts.distinct
+
+    @property
+    def redefined(self) -> list[SuiteClaim]:
+        """The recorded claims whose property now has another fingerprint."""
+        current = {claim.subject.name: claim.subject for claim in self.outcome.claims if not claim.subject.steps}
+        kept = [claim for claim in self.record.claims or () if claim.subject.name in current]
+        return [claim for claim in kept if not self.code.means_the_same(claim.subject, current[claim.subject.name])]
+
+
+class EditExaminer:
+    """An examiner of the checks of a run. It takes the old version from the first of `versions` that has it."""
+
+    def __init__(self, versions: Sequence[PreviousVersions], interrupted: Callable[[], bool]) -> None:
+        self.versions = versions
+        self.interrupted = interrupted
+        self.notes: list[str] = []
+
+    def examine(self, checks: Sequence[tuple[CheckOutcome, CheckRecord | None]]) -> list[EditFindings]:
+        """Return the findings for each outcome and its record."""
+        deadline = Deadline(EXAMINATION_SECONDS, self.interrupted, time.process_time)
+        by_class: dict[object, dict[int, _RecordedCheck]] = {}
+        for number, (outcome, record) in enumerate(checks):
+            check = outcome.check
+            if record is not None and record.code is not None and outcome.model is not None and not outcome.problems:
+                # Records of different age describe different versions.
+                key = check.origin.suite, check.spec, str(check.faults), record.code.actions
+                by_class.setdefault(key, {})[number] = _RecordedCheck(outcome, record)
+        findings: dict[int, EditFindings] = {}
+        for group in by_class.values():
+            if any(item.redefined or _has_relevant_actions(item) for item in group.values()):
+                with OptionalStep("the edits were not compared with the recorded version", self.notes.append):
+                    examined = _ClassExaminer(list(group.values()), self.versions, deadline).examine()
+                    findings |= zip(group, examined, strict=True)
+        return [findings.get(number, NO_FINDINGS) for number in range(len(checks))]
+
+
+def _has_relevant_actions(item: _RecordedCheck) -> bool:
+    """Return True if actions have changed. For an expected violation, only their names matter."""
+    code = item.code
+    if item.outcome.check.verdict == "violated":
+        known = {action.name for action in code.new.actions} | code.renamed_actions.keys()
+        return any(action.name not in known for action in code.old.actions)
+    return not code.is_unchanged
+
+
+class _ClassExaminer:
+    """The examination of the `checks` of one model class."""
+
+    def __init__(self, checks: list[_RecordedCheck], versions: Sequence[PreviousVersions], deadline: Deadline) -> None:
+        self.checks = checks
+        self.deadline = deadline
+        self.ordered = sorted(checks, key=lambda item: item.size)
+        self.previous = next(filter(self._has_recorded_actions, versions), None)
+        self.instances = cache(self._load)
+
+    def _has_recorded_actions(self, previous: PreviousVersions) -> bool:
+        """Return True if a version has the code that the baseline records. They may have been committed apart."""
+        item = self.ordered[0]
+        with suppress(QuorateError):
+            if previous.is_users_model(item.outcome.check):
+                old = previous.of(item.outcome.check).load()
+                return StepSource.shared(old).step_code().actions == item.code.old.actions
+        return False
+
+    def _load_old(self, check: SuiteCheck) -> Model:
+        assert self.previous is not None
+        return self.previous.of(check).load()
+
+    def _load(self, item: _RecordedCheck) -> InstancePair:
+        from quorate.analyses.suite.edits.shared_state import InstancePair
+
+        old, new = self._load_old(item.outcome.check), item.outcome.check.load_instance()
+        values = [{name: str(value) for name, value in model._meta.parameter_values.items()} for model in (old, new)]
+        if any(values[1].get(name, value) != value for name, value in values[0].items()):
+            raise LoadError("a parameter has another default")
+        return InstancePair(with_history(old), with_history(new), item.code.renamed_variables)
+
+    def examine(self) -> list[EditFindings]:
+        if self.previous is None:
+            return [NO_FINDINGS] * len(self.checks)
+        actions = NO_FINDINGS
+        if any(map(_has_relevant_actions, self.checks)):
+            with suppress(LoadError, UsageError):
+                actions = self._examine_actions()
+        return [
+            replace(
+                actions,
+                properties=dict(self._examine_property(item, claim) for claim in item.redefined),
+                differing_actions=actions.differing_actions if item is self.ordered[0] else (),
+            )
+            for item in self.checks
+        ]
+
+    def _examine_actions(self) -> EditFindings:
+        # Imported lazily, because they need z3.
+        from quorate.analyses.suite.edits.changed_actions import ChangedActions, CheckedInstance
+
+        instances = [
+            CheckedInstance(item.outcome.model.values, partial(self.instances, item))
+            for item in self.ordered
+            if item.outcome.model is not None
+        ]
+        smallest = self.ordered[0]
+        changed = ChangedActions(smallest.code, instances, self.deadline)
+        findings = changed.examine(has_other_counts=any(map(_has_other_steps, self.checks)))
+        if smallest.outcome.counts is not None:
+            return findings
+        # Only a search can report a change of behavior.
+        doubtful = {name: replace(findings.actions[name], keeps_claims=False) for name in findings.differing_actions}
+        return replace(findings, actions={**findings.actions, **doubtful}, differing_actions=())
+
+    def _examine_property(self, item: _RecordedCheck, claim: SuiteClaim) -> tuple[str, PropertyEdit]:
+        from quorate.analyses.suite.edits.function_edits import SourcePair
+        from quorate.analyses.suite.edits.functions import FunctionSource
+        from quorate.analyses.suite.edits.property_implication import compare_property
+        from quorate.smt.values import CannotEncode
+
+        name = claim.subject.name
+        edit = PropertyEdit()
+        with suppress(LoadError, UsageError, CannotEncode, DeadlineExceeded):
+            recorded = property_fingerprints(StepSource.shared(self._load_old(item.outcome.check)), [name])[name]
+            pair = self.instances(item)
+            old, new = (_find_property(model, name) for model in (pair.old, pair.new))
+            if recorded == claim.subject and old is not None and new is not None:
+                sources = SourcePair(FunctionSource(pair.old), FunctionSource(pair.new), pair.renamed)
+                edited = sources.edited_functions(old, new)
+                edit = PropertyEdit(diff=tuple(line for function in edited for line in function.diff))
+                free = [parameter.name for parameter in claim.scope.free]
+                edit = replace(compare_property(pair, old, new, free, self.deadline), diff=edit.diff)
+        return name, edit
+
+
+def _has_other_steps(item: _RecordedCheck) -> bool:
+    """Return True if a search has other counts, not merely under other names."""
+    old, new = item.record.counts, item.outcome.counts
+    is_comparable = old is not None and new is not None and compare_counts(item.outcome, item.record).differences
+    return bool(is_comparable and old and new and (old.generated, old.levels) != (new.generated, new.levels))
+
+
+def _find_property(model: Model, name: str) -> Property | None:
+    declared = (*model._meta.model_properties(), *model.model_lemmas())
+    return next((prop for prop in declared if prop.name == name), None)

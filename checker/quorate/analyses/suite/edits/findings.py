@@ -1,0 +1,55 @@
+"""What the previous version of a model reveals about the edits behind one check."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True)
+class FunctionEdit:
+    """An edited function, with the `detectors` that it mentions, by their old names."""
+
+    name: str
+    diff: tuple[str, ...]
+    detectors: frozenset[str] = frozenset()
+
+
+@dataclass(frozen=True)
+class ActionEdit:
+    """The edited functions of an action: its `checks`, and the `others`."""
+
+    checks: tuple[FunctionEdit, ...] = ()
+    others: tuple[FunctionEdit, ...] = ()
+    keeps_claims: bool = False
+    """True if the edits of the other functions lose no claim."""
+    keeps_bounds: bool = False
+    """True if the action prunes no step that it took before."""
+
+    @property
+    def diff(self) -> tuple[str, ...]:
+        return tuple(line for edit in (*self.checks, *self.others) for line in edit.diff)
+
+
+@dataclass(frozen=True)
+class PropertyEdit:
+    """An edited property, which may imply its old version. `witness` describes a state that only that one rejects."""
+
+    implies_old: bool = False
+    witness: tuple[str, ...] = ()
+    diff: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class EditFindings:
+    """The findings for a check, by new names. Whatever they omit is compared by its fingerprint alone."""
+
+    properties: Mapping[str, PropertyEdit] = field(default_factory=dict)
+    actions: Mapping[str, ActionEdit] = field(default_factory=dict)
+    renamed_actions: Mapping[str, str] = field(default_factory=dict)
+    """The new name of each action that is equivalent to an old one, although its code differs too."""
+    differing_actions: tuple[str, ...] = ()
+    """The actions that take other steps, although no count shows that."""
+
+
+NO_FINDINGS = EditFindings()

@@ -1,0 +1,208 @@
+"""The functions of one version of a model, each on its own: its source, its callees, and its part in the checks."""
+
+from __future__ import annotations
+
+import ast
+import functools
+import linecache
+import textwrap
+from collections.abc import Callable, Collection, Iterable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from types import FunctionType
+from typing import Any
+
+from quorate.analyses.suite.claims import Fingerprinted
+from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
+from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
+from quorate.language.actions import require, within
+from quorate.language.model import Model
+from quorate.language.source.locations import find_declaration, is_generated_path
+from quorate.language.source.parse_cache import parse_file
+from quorate.language.source.writes import own_write, root_name, written_variable
+
+FRESH_VALUES = (ast.List, ast.Set, ast.Dict, ast.ListComp, ast.SetComp, ast.DictComp)
+FRESH_CALLS = ("list", "set", "dict", "sorted")
+
+
+@dataclass(frozen=True, eq=False)
+class ModelFunction:
+    """A function as it is written. `fingerprint` covers the constants that it reads, but not its `callees`."""
+
+    code: FunctionType
+    tree: ast.FunctionDef
+    fingerprint: Fingerprinted
+    callees: tuple[FunctionType, ...]
+
+    @property
+    def key(self) -> tuple[str, str]:
+        """The identity of the function in both versions."""
+        path = self.code.__code__.co_filename
+        return "" if is_generated_path(path) else Path(path).name, self.code.__qualname__
+
+    @functools.cached_property
+    def names(self) -> set[str]:
+        """The names and attributes in the source."""
+        return _names_in(self.tree.body)
+
+
+class FunctionSource(ModelSource):
+    """The source of a model without inlining, so that an edit can be attributed to a function."""
+
+    def __init__(self, model: Model) -> None:
+        super().__init__(model)
+        self.function = functools.cache(self._describe_function)
+
+    def _read_syntax(self, code: FunctionType | CodeSlice) -> CanonicalSyntax:
+        assert isinstance(code, FunctionType)
+        tree = self.tree(code)
+        assert tree is not None
+        return CanonicalSyntax(code, tree, self.variables, self.field_names)
+
+    def assertions(self) -> list[Fingerprinted]:
+        raise NotImplementedError
+
+    def bounds(self, is_selected: Callable[[ast.stmt], bool]) -> list[Fingerprinted]:
+        raise NotImplementedError
+
+    def _describe_function(self, code: FunctionType) -> ModelFunction:
+        tree = self.tree(code)
+        assert tree is not None
+        return ModelFunction(code, tree, *self.own_fingerprint(code))
+
+    def reachable(self, root: Any) -> list[ModelFunction]:
+        """Return the functions that an action's body or a property may run."""
+        return [self.function(code) for code in self.reachable_code(root) if isinstance(code, FunctionType)]
+
+    def source_texts(self, function: ModelFunction) -> list[str]:
+        """Return the definitions of the constants and parameters that a function reads, and then its own text."""
+        path = function.code.__code__.co_filename
+        if is_generated_path(path):
+            return []
+        definitions = dict.fromkeys(self._definitions(path, function.names, set()))
+        is_lambda = function.code.__name__ == "<lambda>"
+        first = function.code.__code__.co_firstlineno if is_lambda else function.tree.lineno
+        last = first if is_lambda else function.tree.end_lineno
+        return [_text(*place) for place in (*definitions, (path, first, last))]
+
+    def _definitions(self, path: str, names: set[str], seen: set[ast.AST]) -> Iterator[tuple[str, int, int | None]]:
+        """Yield the place of each assignment that defines one of the `names`, or a name in another such assignment."""
+        statements = [(path, node) for node in parse_file(path).tree.body if _assigned_name(node) in names]
+        for name in sorted(names.difference(self.variables)):
+            if (found := find_declaration(type(self.model), name)) is not None and _assigned_name(found.node):
+                statements.append((found.path, found.node))
+        for file, node in statements:
+            if node not in seen and not is_generated_path(file):
+                seen.add(node)
+                yield from self._definitions(file, _names_in([node]), seen)
+                yield file, node.lineno, node.end_lineno
+
+
+class FunctionRoles:
+    """The functions of a version's actions that are checks, and those that belong to a bound.
+
+    A *check* asserts, mentions one of the `detectors`, passes values to a check that does nothing else, or only serves
+    other checks.
+    """
+
+    def __init__(self, source: FunctionSource, detectors: Collection[str]) -> None:
+        self.source = source
+        self.detectors = set(detectors)
+        kinds = (part for name in detectors for part in source.model._meta.variables[name].walk())
+        self._detector_fields = {name for kind in kinds for name in getattr(kind, "fields", ())}
+        bodies = [action.body for action in source.model._meta.actions]
+        self.functions = list(dict.fromkeys(function for body in bodies for function in source.reachable(body)))
+        self._active = self._with_callers(filter(self._takes_part_in_step, self.functions))
+
+    def checks(self, may_assert: Callable[[ModelFunction], bool] = lambda function: True) -> set[ModelFunction]:
+        """Return the checks. Only the assertions of the functions that `may_assert` count."""
+        checks = {
+            item for item in self.functions if self._touches_detector(item) or (may_assert(item) and _asserts(item))
+        }
+        # Calling a function that only checks is like asserting: the caller chooses what is compared.
+        pending = list(checks - self._active)
+        for monitor in pending:  # the list grows
+            callers = {item for item in self.functions if monitor.code in item.callees} - checks
+            pending += callers - self._active
+            checks |= callers
+        helpers = {item for item in self.functions if item not in self._active and item not in checks}
+        # A helper of the protocol is one that the protocol's own code, or a guard, can reach.
+        pending = list(self._active - checks)
+        pending += [helper for helper in helpers if any(helper.code.__name__ in _guard_names(item) for item in checks)]
+        for function in pending:  # the list grows
+            pending += [item for item in self._callees(function) if item in helpers and item not in pending]
+        return checks | (self._with_helpers(checks) - set(pending))
+
+    def bounds(self) -> set[ModelFunction]:
+        """Return the functions that call `within`, and the helpers that compute values for them."""
+        return self._with_helpers(item for item in self.functions if within in self._called(item))
+
+    def _callees(self, function: ModelFunction) -> list[ModelFunction]:
+        return list(map(self.source.function, function.callees))
+
+    def _with_helpers(self, functions: Iterable[ModelFunction]) -> set[ModelFunction]:
+        found = list(functions)
+        for function in found:  # the list grows
+            found += [item for item in self._callees(function) if item not in self._active and item not in found]
+        return set(found)
+
+    def _with_callers(self, functions: Iterable[ModelFunction]) -> set[ModelFunction]:
+        found = list(functions)
+        for function in found:  # the list grows
+            found += [item for item in self.functions if function.code in item.callees and item not in found]
+        return set(found)
+
+    def _called(self, function: ModelFunction) -> list[Any]:
+        calls = (node.func for node in ast.walk(function.tree) if isinstance(node, ast.Call))
+        return [callee for call in calls for callee in self.source.calls.callees(call, function.code)]
+
+    def _writes(self, function: ModelFunction) -> Iterator[ast.AST]:
+        """Yield the nodes that change an object which the function has not created."""
+        nodes = list(ast.walk(function.tree))
+        fresh = {_assigned_name(node) for node in nodes if _is_fresh(getattr(node, "value", None))}
+        for node in nodes:
+            write = own_write(node)
+            is_helper_call = isinstance(node, ast.Expr) and write is not None and function.callees
+            if write is not None and not is_helper_call and getattr(root_name(write.owner), "id", "") not in fresh:
+                yield node
+
+    def _touches_detector(self, function: ModelFunction) -> bool:
+        # A method of a dataclass, or a write through a local, names only a field.
+        indirect = [node for node in self._writes(function) if written_variable(node) not in self.source.variables]
+        return bool(function.names & self.detectors or _names_in(indirect) & self._detector_fields)
+
+    def _takes_part_in_step(self, function: ModelFunction) -> bool:
+        """Return True if a function has a guard, or changes the protocol's state itself."""
+        written = {written_variable(node) for node in self._writes(function)} - self.detectors
+        if self._touches_detector(function):
+            written &= set(self.source.variables)
+        return bool(written) or not {require, within}.isdisjoint(self._called(function))
+
+
+def _asserts(function: ModelFunction) -> bool:
+    return any(isinstance(node, ast.Assert | ast.Raise) for node in ast.walk(function.tree))
+
+
+def _guard_names(function: ModelFunction) -> set[str]:
+    calls = (node for node in ast.walk(function.tree) if isinstance(node, ast.Call))
+    return _names_in(call for call in calls if ast.unparse(call.func) in ("require", "within"))
+
+
+def _names_in(roots: Iterable[ast.AST]) -> set[str]:
+    nodes = (node for root in roots for node in ast.walk(root) if isinstance(node, ast.Name | ast.Attribute))
+    return {node.id if isinstance(node, ast.Name) else node.attr for node in nodes}
+
+
+def _assigned_name(node: ast.AST) -> str | None:
+    match node:
+        case ast.Assign([ast.Name(name)]) | ast.AnnAssign(ast.Name(name)):
+            return name
+    return None
+
+
+def _is_fresh(value: object) -> bool:
+    return isinstance(value, FRESH_VALUES) or (isinstance(value, ast.Call) and ast.unparse(value.func) in FRESH_CALLS)
+
+
+def _text(path: str, first: int, last: int | None) -> str:
+    return textwrap.dedent("".join(linecache.getlines(path)[first - 1 : last])).rstrip()
