@@ -89,7 +89,7 @@ def compare_action(
     before, after = ([choice.domain.type for choice in action.choices] for action in actions)
     if not pair.are_same_types(before, after):
         raise OtherTypesError("the arguments have changed")
-    written = [write_set(action) | ({action.receives} - {None}) for action in actions]
+    written = list(map(_written_variables, actions))
     old_used, new_used = (read_set(action) | writes for action, writes in zip(actions, written, strict=True))
     # A variable that only the new version writes is compared with its unchanged value.
     new_names = {systems[1].variables[index][0] for index in written[1]}
@@ -122,6 +122,10 @@ def compare_action(
         return StepComparison(StepRelation.EQUIVALENT, keeps_bounds=True)
     relation = StepRelation.EVADES_CHECK if is_possible(evades) else StepRelation.DIFFERENT
     return StepComparison(relation, keeps_bounds=not is_possible(and_(new.step.pruned, old.step.enabled)))
+
+
+def _written_variables(action: ir.ActionIR) -> set[int]:
+    return write_set(action) if action.receives is None else write_set(action) | {action.receives}
 
 
 def _differ(first: BoolTerm, second: BoolTerm) -> BoolTerm:

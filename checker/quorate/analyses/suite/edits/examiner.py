@@ -182,9 +182,12 @@ class _ClassExaminer:
 
 def _has_other_steps(item: _RecordedCheck) -> bool:
     """Return True if a search has other counts, not merely under other names."""
-    old, new = item.record.counts, item.outcome.counts
-    is_comparable = old is not None and new is not None and compare_counts(item.outcome, item.record).differences
-    return bool(is_comparable and old and new and (old.generated, old.levels) != (new.generated, new.levels))
+    old = item.record.counts
+    new = item.outcome.counts
+    if old is None or new is None or (old.generated, old.levels) == (new.generated, new.levels):
+        return False
+    # Searches with different reductions have no comparable counts.
+    return bool(compare_counts(item.outcome, item.record).differences)
 
 
 def _find_property(model: Model, name: str) -> Property | None:

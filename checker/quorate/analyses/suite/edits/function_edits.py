@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import difflib
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -48,12 +48,13 @@ class SourcePair:
     def edited_functions(self, old_root: Any, new_root: Any) -> list[EditedFunction]:
         """Return the functions of an action's body or of a property that were edited, added or dropped."""
         by_key: dict[object, tuple[list[ModelFunction], list[ModelFunction]]] = defaultdict(lambda: ([], []))
-        for side, (source, root) in enumerate(((self.old, old_root), (self.new, new_root))):
-            for function in source.reachable(root):
+        reachable = self.old.reachable(old_root), self.new.reachable(new_root)
+        for side, root in enumerate((old_root, new_root)):
+            for function in reachable[side]:
                 # An action may have been renamed.
                 by_key["root" if function.code is root else function.key][side].append(function)
         pairs = [(old, new) for old, new in by_key.values() if not self._have_same_code(old, new)]
-        return [EditedFunction(tuple(old), tuple(new), self._diff(old, new)) for old, new in pairs]
+        return [EditedFunction(tuple(old), tuple(new), self._diff(old, new, reachable)) for old, new in pairs]
 
     def _have_same_code(self, old: list[ModelFunction], new: list[ModelFunction]) -> bool:
         def meanings(functions: list[ModelFunction], names: Mapping[str, str]) -> list[tuple[str, ...]]:
@@ -62,10 +63,14 @@ class SourcePair:
 
         return meanings(old, self.renamed) == meanings(new, {})
 
-    def _diff(self, old: list[ModelFunction], new: list[ModelFunction]) -> tuple[str, ...]:
-        """Return the heading and the changed lines of a function, or nothing if its text is the same."""
-        old_texts = [text for function in old for text in self.old.source_texts(function)]
-        new_texts = [text for function in new for text in self.new.source_texts(function)]
+    def _diff(
+        self, old: list[ModelFunction], new: list[ModelFunction], reachable: Sequence[list[ModelFunction]]
+    ) -> tuple[str, ...]:
+        """Return the heading and the changed lines of a function and of the constants that it reads, if any."""
+        # A constant that only one version reads has not changed for that reason.
+        names = {name for function in (*old, *new) for name in function.names}
+        old_texts = [*self.old.definitions(names, reachable[0]), *(function.text for function in old)]
+        new_texts = [*self.new.definitions(names, reachable[1]), *(function.text for function in new)]
         before = [line for text in old_texts if text not in new_texts for line in text.splitlines()]
         after = [line for text in new_texts if text not in old_texts for line in text.splitlines()]
         lines = list(difflib.unified_diff(before, after, n=CONTEXT_LINES, lineterm=""))[HEADER_LINES:]

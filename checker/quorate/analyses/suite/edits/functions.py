@@ -13,8 +13,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.analyses.suite.claims import Fingerprinted
-from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
-from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
+from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.language.actions import require, within
 from quorate.language.model import Model
 from quorate.language.source.locations import find_declaration, is_generated_path
@@ -45,48 +44,46 @@ class ModelFunction:
         """The names and attributes in the source."""
         return _names_in(self.tree.body)
 
+    @property
+    def text(self) -> str:
+        """The source, or nothing if the function is generated."""
+        code = self.code.__code__
+        if is_generated_path(code.co_filename):
+            return ""
+        if self.code.__name__ == "<lambda>":
+            return _text(code.co_filename, code.co_firstlineno, code.co_firstlineno)
+        return _text(code.co_filename, self.tree.lineno, self.tree.end_lineno)
 
-class FunctionSource(ModelSource):
+
+class FunctionSource(StepSource):
     """The source of a model without inlining, so that an edit can be attributed to a function."""
 
     def __init__(self, model: Model) -> None:
         super().__init__(model)
         self.function = functools.cache(self._describe_function)
 
-    def _read_syntax(self, code: FunctionType | CodeSlice) -> CanonicalSyntax:
-        assert isinstance(code, FunctionType)
-        tree = self.tree(code)
+    def _normalize(self, function: FunctionType) -> tuple[ast.FunctionDef, None]:
+        tree = self.tree(function)
         assert tree is not None
-        return CanonicalSyntax(code, tree, self.variables, self.field_names)
-
-    def assertions(self) -> list[Fingerprinted]:
-        raise NotImplementedError
-
-    def bounds(self, is_selected: Callable[[ast.stmt], bool]) -> list[Fingerprinted]:
-        raise NotImplementedError
+        return tree, None
 
     def _describe_function(self, code: FunctionType) -> ModelFunction:
-        tree = self.tree(code)
-        assert tree is not None
+        tree, _ = self._normalize(code)
         return ModelFunction(code, tree, *self.own_fingerprint(code))
 
     def reachable(self, root: Any) -> list[ModelFunction]:
         """Return the functions that an action's body or a property may run."""
         return [self.function(code) for code in self.reachable_code(root) if isinstance(code, FunctionType)]
 
-    def source_texts(self, function: ModelFunction) -> list[str]:
-        """Return the definitions of the constants and parameters that a function reads, and then its own text."""
-        path = function.code.__code__.co_filename
-        if is_generated_path(path):
-            return []
-        definitions = dict.fromkeys(self._definitions(path, function.names, set()))
-        is_lambda = function.code.__name__ == "<lambda>"
-        first = function.code.__code__.co_firstlineno if is_lambda else function.tree.lineno
-        last = first if is_lambda else function.tree.end_lineno
-        return [_text(*place) for place in (*definitions, (path, first, last))]
+    def definitions(self, names: set[str], functions: Iterable[ModelFunction]) -> list[str]:
+        """Return the source of the constants and parameters with these `names`, as the `functions` see them."""
+        paths = dict.fromkeys(function.code.__code__.co_filename for function in functions)
+        seen: set[ast.AST] = set()
+        written = (path for path in paths if not is_generated_path(path))
+        return [text for path in written for text in self._definitions(path, names, seen)]
 
-    def _definitions(self, path: str, names: set[str], seen: set[ast.AST]) -> Iterator[tuple[str, int, int | None]]:
-        """Yield the place of each assignment that defines one of the `names`, or a name in another such assignment."""
+    def _definitions(self, path: str, names: set[str], seen: set[ast.AST]) -> Iterator[str]:
+        """Yield each assignment that defines one of the `names`, or a name in another such assignment."""
         statements = [(path, node) for node in parse_file(path).tree.body if _assigned_name(node) in names]
         for name in sorted(names.difference(self.variables)):
             if (found := find_declaration(type(self.model), name)) is not None and _assigned_name(found.node):
@@ -95,7 +92,7 @@ class FunctionSource(ModelSource):
             if node not in seen and not is_generated_path(file):
                 seen.add(node)
                 yield from self._definitions(file, _names_in([node]), seen)
-                yield file, node.lineno, node.end_lineno
+                yield _text(file, node.lineno, node.end_lineno)
 
 
 class FunctionRoles:

@@ -17,8 +17,8 @@ from quorate.compiler.ir_walk import read_set
 from quorate.host.deadline import Deadline
 from quorate.language.linearizability import Linearizability
 from quorate.language.model import Model, iter_initial_states
-from quorate.language.properties.base import Predicate, Property
-from quorate.language.properties.ltl import Formula
+from quorate.language.properties.base import Property
+from quorate.language.properties.ltl import Formula, Predicate
 from quorate.language.refinement import Refinement
 from quorate.language.types import NetworkType
 from quorate.smt.solving import check_sat
