@@ -54,7 +54,7 @@ FLOORS = {
 CORE_RULE = "the core reaches an extension only through `extension_table`"
 SUITE_RULE = "the checker schedules and judges a suite's checks; the reports call `suite.run` and read its result"
 SUITE_INTERFACE = [
-    *("run", "result", "checks", "claims", "config", "config_schema", "shipped", "model_facts"),
+    *("run", "result", "checks", "claims", "loss_entries", "config", "config_schema", "shipped", "model_facts"),
     *("answer.SuiteAnswer", "baseline.COUNT_FIELDS", "behavior.BehaviorChange", "vacuity.VacuousInvariant"),
     *("outcome.CheckOutcome", "outcome.RuleDeparture", "outcome.outcome_exit_code", "base_comparison.BaseComparison"),
 ]

@@ -24,8 +24,8 @@ from quorate.analyses.suite.claim_comparison import (
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.code_comparison import CodeComparison
 from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.edit_findings import NO_FINDINGS, EditFindings
 from quorate.analyses.suite.edits.examiner import EditExaminer
-from quorate.analyses.suite.edits.findings import NO_FINDINGS, EditFindings
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import UsageError
@@ -127,7 +127,8 @@ class _BaseReview:
             if record is None or record.counts is None or outcome.counts is None:
                 continue
             edits = self.edits.get(outcome.check.name, NO_FINDINGS)
-            if (compared := with_differing_actions(compare_counts(outcome, record, edits), edits)).differences:
+            compared = with_differing_actions(compare_counts(outcome, record, edits), edits, has_losses=bool(self.lost))
+            if compared.differences:
                 self.changed.append(compared)
             elif not outcome.counts.stopped_early and self.previous.is_users_model(outcome.check):
                 code = CodeComparison("", record, claims_record(outcome, CheckRecord()))

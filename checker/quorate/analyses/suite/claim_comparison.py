@@ -11,7 +11,7 @@ from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinte
 from quorate.analyses.suite.code_comparison import CodeComparison
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.count_comparison import with_differences
-from quorate.analyses.suite.edits.findings import NO_FINDINGS, EditFindings, PropertyEdit
+from quorate.analyses.suite.edit_findings import NO_FINDINGS, EditFindings, PropertyEdit
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ParameterRange
@@ -37,7 +37,7 @@ def compare_with_record(outcome: CheckOutcome, record: CheckRecord, edits: EditF
     # A departure is reported as such, and no update can accept it.
     departed = {departure.rule for departure in outcome.departures}
     lost = tuple(loss for loss in lost if rule_of(loss.subject) not in departed)
-    return replace(with_differing_actions(compared, edits), lost=lost)
+    return replace(with_differing_actions(compared, edits, has_losses=bool(lost)), lost=lost)
 
 
 def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings = NO_FINDINGS) -> CheckOutcome:
@@ -51,9 +51,11 @@ def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindin
     return replace(compared, renamed_actions=written)
 
 
-def with_differing_actions(outcome: CheckOutcome, edits: EditFindings) -> CheckOutcome:
+def with_differing_actions(outcome: CheckOutcome, edits: EditFindings, *, has_losses: bool) -> CheckOutcome:
     """Add the actions whose steps have changed although no count has."""
-    names = tuple(dict.fromkeys(map(outcome.code.label, edits.differing_actions)))
+    # The step of an edited check differs anyway, and a lost claim describes that better.
+    explained = {name for name, edit in edits.actions.items() if has_losses and not (edit.others and edit.keeps_claims)}
+    names = tuple(dict.fromkeys(outcome.code.label(name) for name in edits.differing_actions if name not in explained))
     if not names or outcome.differences:
         return outcome
     difference = f"the steps of {join_names(names)} changed, but not their number"

@@ -10,7 +10,7 @@ from functools import cached_property
 
 from quorate.analyses.suite.baseline import CheckRecord
 from quorate.analyses.suite.claims import Fingerprinted, LostClaim, StepCode
-from quorate.analyses.suite.edits.findings import NO_FINDINGS, ActionEdit, EditFindings
+from quorate.analyses.suite.edit_findings import NO_FINDINGS, ActionEdit, EditFindings
 from quorate.data.errors import join_names
 
 
@@ -37,6 +37,8 @@ class CodeComparison:
         self.renamed_actions |= edits.renamed_actions
         self._direct: set[LostClaim] = set()
         """The losses whose claim lives in the edited function itself."""
+        self._edited: set[LostClaim] = set()
+        """The losses whose detector is in an edited statement."""
 
     @property
     def is_unchanged(self) -> bool:
@@ -112,9 +114,13 @@ class CodeComparison:
         return self._changed_code(named or subject, changed)
 
     def without_bystanders(self, losses: Sequence[LostClaim]) -> list[LostClaim]:
-        """Name only the claims that live in an edited function, if there are any, and not all that share its action."""
+        """Name only the claims that live in an edited function, if there are any, and not all that share its action.
+
+        An entry of the report names its first claim, so the claims whose own statement was edited come first.
+        """
         explained = {loss.change for loss in losses if loss in self._direct}
-        return [loss for loss in losses if loss in self._direct or loss.change not in explained]
+        named = [loss for loss in losses if loss in self._direct or loss.change not in explained]
+        return sorted(named, key=lambda loss: loss.kind == "code changed" and loss not in self._edited)
 
     def _detectors_of(self, subject: Fingerprinted) -> list[Fingerprinted]:
         """Return the detectors that a property reads, and those from which they may be computed."""
@@ -147,6 +153,8 @@ class CodeComparison:
             losses.append(LostClaim(self.check, "code changed", subject.name, change, function.diff))
             if subject.name.endswith(f" in {function.name}") or not function.detectors.isdisjoint(subject.variables):
                 self._direct.add(losses[-1])
+            if not function.edited_detectors.isdisjoint(subject.variables):
+                self._edited.add(losses[-1])
         if doubtful := [action for action, edit in edits.items() if not edit.keeps_claims and not edit.checks]:
             functions = dict.fromkeys(function for action in doubtful for function in edits[action].others)
             diff = tuple(line for function in functions for line in function.diff)

@@ -13,8 +13,8 @@ from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claim_comparison import compare_with_record, find_record, newly_big_checks, removed_checks
 from quorate.analyses.suite.claims import LostClaim
 from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.edit_findings import NO_FINDINGS
 from quorate.analyses.suite.edits.examiner import EditExaminer
-from quorate.analyses.suite.edits.findings import NO_FINDINGS
 from quorate.analyses.suite.further_violations import with_further_violations
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
@@ -159,7 +159,7 @@ class SuiteBaselines:
                 yield "run the whole suite before you accept the change"
             else:
                 yield describe_note(BaselineDiffers(loses_claims=bool(result.lost_claims)))
-        elif self._has_cleared_edits:
+        elif self._has_cleared_edits and not result.is_partial:
             # Until then, each run needs the history, which a shallow clone lacks.
             yield "the edits lose no claim; record them with `quorate test --update-behavior`"
 

@@ -29,7 +29,7 @@ from quorate.analyses.suite.runner import CheckResources, run_check
 from quorate.analyses.suite.scheduler import likely_failures_first, run_checks, skipped_outcome
 from quorate.analyses.suite.shipped import resolve_suite
 from quorate.analyses.suite.vacuity import find_vacuous_invariants
-from quorate.data.errors import Exit, LoadError, NothingCheckedError, StoppedError, join_names
+from quorate.data.errors import Exit, LoadError, NothingCheckedError, StoppedError, UsageError, join_names
 from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
 from quorate.host.cache import ResultStore
@@ -96,6 +96,9 @@ def run_suite(
 
     Raises UsageError for an invalid suite or baseline, and NothingCheckedError if no check is selected.
     """
+    if isinstance(update, str) and update != "behavior":
+        # A misspelling would otherwise accept lost claims.
+        raise UsageError(f"update cannot be {update!r}", hint='pass True, False or "behavior"')
     start = time.perf_counter()
     observer = SuiteObserver() if observer is None else observer
     patterns = [only] if isinstance(only, str) else only

@@ -26,7 +26,7 @@ def test_an_edit_affects_exactly_the_properties_downstream(edited):
     actions = list(ACTIONS)
     actions[edited] = replace(actions[edited], digest="other code")
     comparison = compare(ACTIONS, tuple(actions))
-    assert tuple(filter(comparison.detector_loss, PROPERTIES)) == PROPERTIES[: edited + 1]
+    assert tuple(filter(comparison.detector_losses, PROPERTIES)) == PROPERTIES[: edited + 1]
 
 
 def test_further_claims_do_not_scan_the_actions_again():
@@ -41,7 +41,7 @@ def test_further_claims_do_not_scan_the_actions_again():
 
     actions = CountedActions(ACTIONS)
     comparison = compare(actions, ACTIONS)
-    comparison.detector_loss(PROPERTIES[0])
+    comparison.detector_losses(PROPERTIES[0])
     scans = actions.scans
-    assert not any(map(comparison.detector_loss, PROPERTIES))
+    assert not any(map(comparison.detector_losses, PROPERTIES))
     assert actions.scans == scans > 0

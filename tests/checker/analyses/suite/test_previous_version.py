@@ -10,6 +10,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
+from git_projects import git
 
 from quorate import run_suite
 from quorate.analyses.suite.run import SuiteObserver
@@ -44,11 +45,6 @@ class Counter(Model):
         return self.n >= 3
 """
 SUITE = '[[check]]\nmodel = "m.py"\n'
-
-
-def git(*arguments):
-    identity = ["-c", "user.name=Test", "-c", "user.email=test@example.org"]
-    subprocess.run(["git", *identity, *arguments], check=True, capture_output=True)
 
 
 def accept():

@@ -8,6 +8,7 @@ import textwrap
 from pathlib import Path
 
 import pytest
+from git_projects import commit_project
 
 from quorate import run_suite
 from quorate.analyses.suite.baseline import read_baseline
@@ -121,7 +122,8 @@ def test_a_weakening_is_lost_and_a_refactoring_is_not(declaration, holds, code, 
     original = source(declaration, holds, code)
     run(original, update=True).assert_verified()
 
-    result = run(source(declaration, holds, "\n".join([*code.splitlines()[:-1], weak])))
+    weakened = source(declaration, holds, "\n".join([*code.splitlines()[:-1], weak]))
+    result = run(weakened)
     assert (result.exit_code, result.outcomes[0].differences) == (10, ())
     assert result.lost_claims
 
@@ -134,6 +136,11 @@ def test_a_weakening_is_lost_and_a_refactoring_is_not(declaration, holds, code, 
         source(declaration, holds, code.replace("STALE", "self.is_behind(last)"), predicate),
     ):
         run(refactored).assert_verified()
+
+    # The old version clears no weakening, and supplies its diff.
+    Path("m.py").write_text(original)
+    commit_project()
+    assert all(loss.details for loss in run(weakened).lost_claims or [None])
 
 
 @pytest.mark.parametrize(

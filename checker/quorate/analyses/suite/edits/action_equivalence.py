@@ -26,7 +26,7 @@ class StepRelation(enum.IntEnum):
     DIFFERENT = enum.auto()
     UNDECIDED = enum.auto()
     EVADES_CHECK = enum.auto()
-    """A step is the same for the protocol, but no longer runs a check, or gives it another result."""
+    """A step skips an assertion that would fail, or is the same for the protocol but not for a check."""
 
 
 @dataclass(frozen=True)
@@ -47,10 +47,13 @@ class _CheckRecorder(SymbolicExecutor):
 
     def exec_guard(self, kind: str, holds: BoolTerm, site: int) -> None:
         if kind == "assert":
-            self._note_check(self.system.sites[site].span.text())
-            self.step.fails = or_(self.step.fails, and_(self.running, self.path_condition(), not_(holds)))
+            text = self.system.sites[site].span.text()
+            self._note_check(text)
+            fails = and_(self.running, self.path_condition(), not_(holds))
+            self.step.failures[text] = or_(self.step.failures[text], fails)
         else:
             super().exec_guard(kind, holds, site)
+            self.step.is_blocked = or_(self.step.is_blocked, and_(self.path_condition(), not_(holds)))
 
     def exec_statement(self, node: ir.Statement) -> None:
         if isinstance(node, ir.Store | ir.Update) and node.target.variable in self.step.detectors:
@@ -62,7 +65,7 @@ class _CheckRecorder(SymbolicExecutor):
 
 
 class _EncodedStep:
-    """One version of a step. `runs` has the condition under which each check runs, and `fails` that of a failure.
+    """One version of a step. `runs` has the condition under which each check runs, and `failures` that of its failure.
 
     `detectors` maps the index of each detector to its index in the new version.
     """
@@ -70,11 +73,13 @@ class _EncodedStep:
     def __init__(self, system: ir.System, action: ir.ActionIR, before: list[Value], detectors: dict[int, int]) -> None:
         self.detectors = detectors
         self.runs: dict[object, BoolTerm] = defaultdict(bool)
-        self.fails: BoolTerm = False
+        self.failures: dict[object, BoolTerm] = defaultdict(bool)
+        self.is_blocked: BoolTerm = False
         # Arguments without names get the same symbols in both versions.
         unnamed = replace(action, choices=tuple(replace(choice, name="") for choice in action.choices))
         recorder = partial(_CheckRecorder, self)
         self.step = encode_action(replace(system, actions=(unnamed,)), 0, before, "argument", make_executor=recorder)
+        self.fails = or_(*self.failures.values())
         self.has_error = or_(*(condition for _, condition in self.step.faults))
 
 
@@ -104,14 +109,14 @@ def compare_action(
         encoders = {index: encoder_for(systems[1].variables[state.shared[index]][1]) for index in indices}
         return and_(*(item.equal(old.step.after[i], new.step.after[state.shared[i]]) for i, item in encoders.items()))
 
+    # A search or a proof reports any runtime error that can occur. One after a failed assertion never occurs.
+    is_relevant = or_(old.fails, and_(not_(old.has_error), not_(new.has_error)))
+
     def is_possible(*conditions: BoolTerm) -> bool:
-        # A search or a proof reports any runtime error that can occur.
-        premises = state.well_typed, new.step.well_typed, not_(old.has_error), not_(new.has_error)
-        return satisfy(deadline, *premises, or_(*conditions)) is not None
+        return satisfy(deadline, state.well_typed, new.step.well_typed, is_relevant, or_(*conditions)) is not None
 
     is_same_step = and_(old.step.enabled, new.step.enabled, agree(state.shared.keys() - watched.keys()))
-    skipped = (and_(runs, not_(new.runs[key])) for key, runs in old.runs.items())
-    evades = and_(is_same_step, or_(*skipped, and_(old.fails, not_(new.fails)), not_(agree(watched))))
+    evades = _evasion(old, new, is_same_step, agree(watched))
     differs = or_(
         and_(or_(old.step.enabled, new.step.enabled), not_(is_same_step)),
         _differ(old.step.pruned, new.step.pruned),
@@ -122,6 +127,19 @@ def compare_action(
         return StepComparison(StepRelation.EQUIVALENT, keeps_bounds=True)
     relation = StepRelation.EVADES_CHECK if is_possible(evades) else StepRelation.DIFFERENT
     return StepComparison(relation, keeps_bounds=not is_possible(and_(new.step.pruned, old.step.enabled)))
+
+
+def _evasion(old: _EncodedStep, new: _EncodedStep, is_same_step: BoolTerm, detectors_agree: BoolTerm) -> BoolTerm:
+    """Return the condition under which a check detects less, and a change of the protocol does not explain it."""
+    skips_check = or_(*(and_(runs, not_(new.runs[key])) for key, runs in old.runs.items()))
+    skips_failure = or_(*(and_(fails, not_(new.runs[key])) for key, fails in old.failures.items()))
+    # An assertion also fails in a step that a later guard disables, or that later has a runtime error.
+    neither_completes = and_(or_(old.is_blocked, old.has_error), or_(new.is_blocked, new.has_error))
+    return or_(
+        and_(is_same_step, or_(skips_check, not_(detectors_agree))),
+        and_(or_(is_same_step, neither_completes), old.fails, not_(new.fails)),
+        and_(new.step.enabled, skips_failure, not_(new.fails)),
+    )
 
 
 def _written_variables(action: ir.ActionIR) -> set[int]:

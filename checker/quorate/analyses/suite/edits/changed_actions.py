@@ -7,20 +7,22 @@ from dataclasses import dataclass, replace
 from enum import Enum
 
 from quorate.analyses.suite.code_comparison import CodeComparison
+from quorate.analyses.suite.edit_findings import ActionEdit, EditFindings
 from quorate.analyses.suite.edits.action_equivalence import StepComparison, StepRelation, compare_action
 from quorate.analyses.suite.edits.detector_variables import true_detectors
-from quorate.analyses.suite.edits.findings import ActionEdit, EditFindings
-from quorate.analyses.suite.edits.function_edits import EditedFunction, SourcePair
-from quorate.analyses.suite.edits.functions import FunctionRoles, FunctionSource
+from quorate.analyses.suite.edits.function_edits import EditedFunction, SourcePair, with_helpers_attached
+from quorate.analyses.suite.edits.functions import FunctionRoles, FunctionSource, ModelFunction
 from quorate.analyses.suite.edits.shared_state import InstancePair, OtherTypesError
 from quorate.compiler.compile import compile_actions
 from quorate.compiler.ir_digest import StableDigester
 from quorate.data.errors import LoadError
 from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.language.model import Model
 from quorate.smt.values import CannotEncode
 
 UNDECIDED = StepComparison(StepRelation.UNDECIDED)
 EQUIVALENT = StepComparison(StepRelation.EQUIVALENT, keeps_bounds=True)
+DIFFERING = (StepRelation.DIFFERENT, StepRelation.EVADES_CHECK)
 
 
 @dataclass(frozen=True)
@@ -30,93 +32,121 @@ class CheckedInstance:
     values: Mapping[str, object]
     load: Callable[[], InstancePair]
 
-    def settings(self, read: set[str]) -> set[tuple[str, object]]:
-        """Return the features that are on, and the value of each switch among the names that edited code has `read`."""
-        switches = {(name, value) for name, value in self.values.items() if isinstance(value, bool | str | Enum)}
-        enabled: set[tuple[str, object]] = {(name, "is on") for name, value in self.values.items() if value}
-        return enabled | {(name, value) for name, value in switches if name in read}
+    def settings(self, read: set[str], largest: Mapping[str, int]) -> set[tuple[str, object]]:
+        """Return the features that are on, the values of the switches that are `read`, and the `largest` sizes."""
+        settings: set[tuple[str, object]] = {(name, "is on") for name, value in self.values.items() if value}
+        for name, value in self.values.items():
+            is_switch = isinstance(value, bool | str | Enum)
+            if (name in read) if is_switch else (name in largest and value == largest[name]):
+                settings.add((name, value))
+        return settings
 
 
 class ChangedActions:
-    """The changed actions of a class that has the checked `instances`, the smallest first."""
+    """The changed actions of a class that has the checked `instances`, the smallest first.
 
-    def __init__(self, code: CodeComparison, instances: Sequence[CheckedInstance], deadline: Deadline) -> None:
+    `claimed` has the variables that the recorded claims read.
+    """
+
+    def __init__(
+        self, code: CodeComparison, instances: Sequence[CheckedInstance], claimed: set[str], deadline: Deadline
+    ) -> None:
         self.code = code
         self.instances = instances
         self.deadline = deadline
         self.pair = instances[0].load()
         old, new = self.pair.old, self.pair.new
         self.sources = SourcePair(FunctionSource(old), FunctionSource(new), code.renamed_variables)
-        self.bodies = [
-            {action.name: action.body for action in model._meta.actions if action.kind != "init"}
-            for model in (old, new)
-        ]
+        self.old_bodies = _action_bodies(old)
+        self.new_bodies = _action_bodies(new)
         listed = {detector.name for detector in code.old.detectors}
         try:
-            self.detectors = true_detectors(old, listed)
+            detectors = true_detectors(old, listed, claimed)
         except LoadError:
-            self.detectors = listed.intersection(old._meta.variables)
+            detectors = listed.intersection(old._meta.variables)
+        self.detectors = {name: code.renamed_variables.get(name, name) for name in detectors}
+        """The new name of each detector."""
+        old_roles = FunctionRoles(self.sources.old, detectors)
+        self.new_roles = FunctionRoles(self.sources.new, new._meta.variables.keys() & self.detectors.values())
+        old_checks = old_roles.checks()
+        keys = {function.key for function in old_checks}
+        # An assertion in a function that had no check is a new claim.
+        self.checks = old_checks | self.new_roles.checks(lambda function: function.key in keys)
+        self.bounds = old_roles.bounds() | self.new_roles.bounds()
 
     def examine(self, *, has_other_counts: bool) -> EditFindings:
         """Return the findings. `has_other_counts` means that the behavior is known to have changed."""
-        before, after = self.bodies
+        before, after = self.old_bodies, self.new_bodies
         gone = [name for name in before if name not in after and name not in self.code.renamed_actions]
         added = [name for name in after if name not in before and name not in self.code.unchanged]
         candidates = dict(zip(gone, added, strict=True)) if len(gone) == len(added) else {}
         names = {name: name for name in before if name in after and name not in self.code.unchanged} | candidates
         edited = {old: self.sources.edited_functions(before[old], after[new]) for old, new in names.items()}
-        comparisons = self._compare(names, {name for group in edited.values() for item in group for name in item.names})
+        comparisons = self._compare(names, self._instances_for(edited))
         renamed = {old: new for old, new in candidates.items() if comparisons[old].relation is StepRelation.EQUIVALENT}
         kept = [old for old, new in names.items() if old == new or old in renamed]
-        roles = self._roles()
-        harmless = {StepRelation.EQUIVALENT, StepRelation.DIFFERENT}
-        # Versions with other types take other steps, but only the counts can show whether that matters.
-        harmless |= {StepRelation.OTHER_TYPES} if has_other_counts else set()
-        actions = {names[old]: self._describe(edited[old], comparisons[old], harmless, roles) for old in kept}
-        differing = [old for old in kept if comparisons[old].relation is StepRelation.DIFFERENT]
-        # The step of an edited check differs anyway, and is reported as a lost claim.
-        differing = [name for name in differing if actions[name].others and not has_other_counts]
+        # A new action adds steps, which the existing checks then cover.
+        harmless = [name for name in added if not self.new_roles.uses_detector(after[name])]
+        actions = dict.fromkeys(harmless, ActionEdit(keeps_claims=True))
+        for old in kept:
+            actions[names[old]] = self._describe(old, edited[old], comparisons[old], has_other_counts=has_other_counts)
+        differing = [old for old in kept if comparisons[old].relation in DIFFERING and not has_other_counts]
         return EditFindings(actions=actions, renamed_actions=renamed, differing_actions=tuple(differing))
 
-    def _roles(self) -> tuple[set[object], set[object]]:
-        """Return the functions of both versions that are checks, and those that belong to a bound."""
-        renamed = (self.code.renamed_variables.get(name, name) for name in self.detectors)
-        old = FunctionRoles(self.sources.old, self.detectors)
-        new = FunctionRoles(self.sources.new, [name for name in renamed if name in self.pair.new._meta.variables])
-        old_checks = old.checks()
-        keys = {function.key for function in old_checks}
-        # An assertion in a function that had no check is a new claim.
-        return {*old_checks, *new.checks(lambda function: function.key in keys)}, {*old.bounds(), *new.bounds()}
+    def _runs_any(self, action: str, functions: set[ModelFunction]) -> bool:
+        return not functions.isdisjoint(self.sources.old.reachable(self.old_bodies[action]))
 
     def _describe(
-        self,
-        edited: Sequence[EditedFunction],
-        comparison: StepComparison,
-        harmless: set[StepRelation],
-        roles: tuple[set[object], set[object]],
+        self, action: str, edited: Sequence[EditedFunction], comparison: StepComparison, *, has_other_counts: bool
     ) -> ActionEdit:
-        checks, bounds = roles
+        if comparison.relation is StepRelation.OTHER_TYPES:
+            # z3 has not tested for an evaded check, and only the counts can show that the behavior changed.
+            keeps_claims = has_other_counts and not self._runs_any(action, self.checks)
+        else:
+            keeps_claims = comparison.relation in (StepRelation.EQUIVALENT, StepRelation.DIFFERENT)
+        checks = with_helpers_attached([item for item in edited if self.checks.intersection(item.versions)])
+        has_threshold = any(number > 1 for item in edited for number in item.new_numbers)
         return ActionEdit(
-            checks=tuple(item.as_finding(self.detectors) for item in edited if checks.intersection(item.versions)),
-            others=tuple(item.as_finding(self.detectors) for item in edited if checks.isdisjoint(item.versions)),
+            checks=tuple(item.as_finding(self.detectors) for item in checks),
+            others=tuple(item.as_finding(self.detectors) for item in edited if self.checks.isdisjoint(item.versions)),
             # Without an edited function, the difference is in the declaration of the action.
-            keeps_claims=comparison.relation in harmless and (bool(edited) or comparison == EQUIVALENT),
-            keeps_bounds=comparison.keeps_bounds and all(bounds.isdisjoint(item.versions) for item in edited),
+            keeps_claims=keeps_claims and (bool(edited) or comparison == EQUIVALENT),
+            keeps_bounds=comparison.keeps_bounds and all(self.bounds.isdisjoint(item.versions) for item in edited),
+            may_depend_on_size=has_threshold and self._runs_any(action, self.checks | self.bounds),
         )
 
-    def _compare(self, names: Mapping[str, str], read: set[str]) -> dict[str, StepComparison]:
-        """Compare actions in instances that together have every feature, and then until one has their edited code."""
+    def _instances_for(self, edited: Mapping[str, list[EditedFunction]]) -> list[CheckedInstance]:
+        """Return few instances that together have every feature, and each value of the switches that matter.
+
+        An edit may evade a check only at some sizes, so an action with a check also needs the largest of each.
+        """
+        read = {name for functions in edited.values() for function in functions for name in function.names}
+        largest: dict[str, int] = {}
+        if protected := [action for action in edited if self._runs_any(action, self.checks | self.bounds)]:
+            functions = (item for name in protected for item in self.sources.old.reachable(self.old_bodies[name]))
+            read.update(*(function.names for function in functions))
+            for name, value in (pair for instance in self.instances for pair in instance.values.items()):
+                if type(value) is int:
+                    largest[name] = max(value, largest.get(name, value))
+        settings = [(instance, instance.settings(read, largest)) for instance in self.instances]
+        wanted = set().union(*(covered for _, covered in settings))
+        chosen: list[CheckedInstance] = []
+        while wanted or not chosen:
+            instance, covered = max(settings, key=lambda item: len(item[1] & wanted))
+            chosen.append(instance)
+            wanted -= covered
+        return chosen
+
+    def _compare(self, names: Mapping[str, str], chosen: Sequence[CheckedInstance]) -> dict[str, StepComparison]:
+        """Compare actions in the `chosen` instances, and then in others until one has their edited code."""
         results: dict[str, StepComparison] = {}
-        remaining = list(self.instances)
-        wanted = {setting for instance in remaining for setting in instance.settings(read)}
         tried = []
-        while remaining and (pending := names if wanted else {old: names[old] for old in names.keys() - results}):
-            instance = max(remaining, key=lambda item: len(item.settings(read) & wanted))
-            remaining.remove(instance)
-            wanted -= instance.settings(read)
-            # Larger sizes alone rarely bring code to life.
-            if (settings := instance.settings(set(instance.values))) not in tried:
-                tried.append(settings)
+        for instance in (*chosen, *(other for other in self.instances if other not in chosen)):
+            pending = {old: new for old, new in names.items() if instance in chosen or old not in results}
+            features = instance.settings(set(instance.values), {})
+            # Other sizes alone rarely bring code to life.
+            if pending and (instance in chosen or features not in tried):
+                tried.append(features)
                 for name, comparison in self._compare_at(instance, pending):
                     results[name] = comparison.combined(results.get(name, EQUIVALENT))
         return {name: results.get(name, EQUIVALENT) for name in names}
@@ -147,3 +177,7 @@ class ChangedActions:
                         yield old, StepComparison(StepRelation.OTHER_TYPES)
                     except (CannotEncode, DeadlineExceeded):
                         yield old, UNDECIDED
+
+
+def _action_bodies(model: Model) -> dict[str, object]:
+    return {action.name: action.body for action in model._meta.actions if action.kind != "init"}

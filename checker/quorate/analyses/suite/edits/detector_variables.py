@@ -10,18 +10,19 @@ from collections.abc import Collection
 
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_actions
-from quorate.compiler.ir_walk import locals_read, read_set
+from quorate.compiler.ir_walk import locals_read, read_set, write_set
 from quorate.language.model import Model
 from quorate.language.types import BoolType, EnumType, NetworkType, Type
 
 
-def true_detectors(model: Model, listed: Collection[str]) -> set[str]:
-    """Return the `listed` variables on which no guard depends, and those that may hold a flag.
+def true_detectors(model: Model, listed: Collection[str], claimed: Collection[str]) -> set[str]:
+    """Return the `listed` variables that restrict only the actions that write them, and those that may hold a flag.
 
-    History variables are none, because no property reads them. Raises LoadError if the model does not compile.
+    A history variable counts only if it is among the variables that are `claimed` about. The others serve only lemmas.
+    Raises LoadError if the model does not compile.
     """
     kinds = {name: kind for name, kind in model._meta.variables.items() if name in listed}
-    kinds = {name: kind for name, kind in kinds.items() if not model._declared[name]._is_history}
+    kinds = {name: kind for name, kind in kinds.items() if name in claimed or not model._declared[name]._is_history}
     flags = {name for name, kind in kinds.items() if _may_hold_flag(kind)}
     if flags == kinds.keys():
         return flags
@@ -53,9 +54,11 @@ class _DataFlow:
         self.guarded: set[int] = set()
         self.sources: dict[int, set[int]] = defaultdict(set)
         self._locals: dict[int, set[int]] = defaultdict(set)
+        self._written: set[int] = set()
 
     def add_action(self, action: ir.ActionIR) -> None:
         self._locals.clear()
+        self._written = write_set(action)
         self.guarded |= read_set(action.choices)
         self._follow(action.body, set())
 
@@ -73,8 +76,9 @@ class _DataFlow:
                     self._locals[slot] |= self._inputs(value) | conditions
                 case ir.Store(target) | ir.Update(target):
                     self.sources[target.variable] |= self._inputs(node) | conditions
-                case ir.Guard(kind, condition) if kind != "assert":
-                    self.guarded |= self._inputs(condition) | conditions
+                case ir.Guard("require", condition):
+                    # In `require(self.errors < 2); self.errors += 1`, the guard only keeps a counter in its range.
+                    self.guarded |= (self._inputs(condition) | conditions) - self._written
                 case ir.Branch(condition, then, otherwise):
                     self._follow((*then, *otherwise), conditions | self._inputs(condition))
                 case ir.For(slot, domain, inner):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
@@ -12,14 +12,15 @@ from typing import TYPE_CHECKING
 from quorate.analyses.suite.baseline import CheckRecord
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claim_comparison import claims_record, compare_counts
-from quorate.analyses.suite.claims import SuiteClaim
+from quorate.analyses.suite.claims import EvidenceKind, SuiteClaim
 from quorate.analyses.suite.code_comparison import CodeComparison
 from quorate.analyses.suite.definitions.catalog import property_fingerprints
 from quorate.analyses.suite.definitions.steps import StepSource
-from quorate.analyses.suite.edits.findings import NO_FINDINGS, EditFindings, PropertyEdit
+from quorate.analyses.suite.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import LoadError, QuorateError, UsageError
+from quorate.data.proof_scope import ParameterRange
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.host.optional_step import OptionalStep
 from quorate.language.model import Model, with_history
@@ -30,6 +31,8 @@ if TYPE_CHECKING:
 
 EXAMINATION_SECONDS = 120.0
 """The CPU time for all z3 comparisons of a run. After it, the fingerprints alone decide."""
+PROOF_SIZE = 3
+"""The value of a proof's free parameters at which actions are compared: beyond thresholds such as `len(log) > 1`."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -48,6 +51,11 @@ class _RecordedCheck:
         """The key that orders the searches by their states, and puts all other checks last."""
         counts = self.outcome.counts
         return counts is None or counts.stopped_early, 0 if counts is None else counts.distinct
+
+    @property
+    def free(self) -> set[ParameterRange]:
+        """The parameters of which a recorded proof covers every value."""
+        return {parameter for claim in self.record.claims or () for parameter in claim.scope.free}
 
     @property
     def redefined(self) -> list[SuiteClaim]:
@@ -116,10 +124,13 @@ class _ClassExaminer:
         assert self.previous is not None
         return self.previous.of(check).load()
 
-    def _load(self, item: _RecordedCheck) -> InstancePair:
+    def _load(self, item: _RecordedCheck, sizes: tuple[tuple[str, int], ...] = ()) -> InstancePair:
+        """Load both versions at the parameter values of a check, apart from the `sizes`."""
         from quorate.analyses.suite.edits.shared_state import InstancePair
 
-        old, new = self._load_old(item.outcome.check), item.outcome.check.load_instance()
+        check = item.outcome.check
+        check = replace(check, parameters={**check.parameters, **{name: str(value) for name, value in sizes}})
+        old, new = self._load_old(check), check.load_instance()
         values = [{name: str(value) for name, value in model._meta.parameter_values.items()} for model in (old, new)]
         if any(values[1].get(name, value) != value for name, value in values[0].items()):
             raise LoadError("a parameter has another default")
@@ -135,6 +146,7 @@ class _ClassExaminer:
         return [
             replace(
                 actions,
+                actions=_for_any_size(actions.actions) if item.free else actions.actions,
                 properties=dict(self._examine_property(item, claim) for claim in item.redefined),
                 differing_actions=actions.differing_actions if item is self.ordered[0] else (),
             )
@@ -145,13 +157,19 @@ class _ClassExaminer:
         # Imported lazily, because they need z3.
         from quorate.analyses.suite.edits.changed_actions import ChangedActions, CheckedInstance
 
-        instances = [
-            CheckedInstance(item.outcome.model.values, partial(self.instances, item))
-            for item in self.ordered
-            if item.outcome.model is not None
-        ]
+        instances = []
+        for item in self.ordered:
+            assert item.outcome.model is not None
+            instances.append(CheckedInstance(item.outcome.model.values, partial(self.instances, item)))
+        for item in self.ordered:
+            if item.free:
+                values = self.instances(item).new._meta.parameter_values
+                sizes = tuple(sorted(_proof_sizes(item.free, values)))
+                instances.append(CheckedInstance({**values, **dict(sizes)}, partial(self.instances, item, sizes)))
+        claims = (claim for item in self.checks for claim in item.record.claims or ())
+        claimed = {name for claim in claims for name in claim.subject.variables}
         smallest = self.ordered[0]
-        changed = ChangedActions(smallest.code, instances, self.deadline)
+        changed = ChangedActions(smallest.code, instances, claimed, self.deadline)
         findings = changed.examine(has_other_counts=any(map(_has_other_steps, self.checks)))
         if smallest.outcome.counts is not None:
             return findings
@@ -176,8 +194,25 @@ class _ClassExaminer:
                 edited = sources.edited_functions(old, new)
                 edit = PropertyEdit(diff=tuple(line for function in edited for line in function.diff))
                 free = [parameter.name for parameter in claim.scope.free]
-                edit = replace(compare_property(pair, old, new, free, self.deadline), diff=edit.diff)
+                is_violated = claim.evidence is EvidenceKind.VIOLATED
+                compared = compare_property(pair, old, new, free, self.deadline, is_violated=is_violated)
+                edit = replace(compared, diff=edit.diff)
         return name, edit
+
+
+def _proof_sizes(free: Collection[ParameterRange], defaults: Mapping[str, object]) -> Iterator[tuple[str, int]]:
+    for parameter in free:
+        default = defaults.get(parameter.name)
+        if isinstance(default, int) and default < PROOF_SIZE and PROOF_SIZE in parameter:
+            yield parameter.name, PROOF_SIZE
+
+
+def _for_any_size(actions: Mapping[str, ActionEdit]) -> dict[str, ActionEdit]:
+    """Withdraw what the comparison at some sizes does not show for all."""
+    return {
+        name: replace(edit, keeps_claims=False, keeps_bounds=False) if edit.may_depend_on_size else edit
+        for name, edit in actions.items()
+    }
 
 
 def _has_other_steps(item: _RecordedCheck) -> bool:
@@ -191,5 +226,5 @@ def _has_other_steps(item: _RecordedCheck) -> bool:
 
 
 def _find_property(model: Model, name: str) -> Property | None:
-    declared = (*model._meta.model_properties(), *model.model_lemmas())
+    declared = (*model._meta.model_properties(), *model._meta.model_lemmas())
     return next((prop for prop in declared if prop.name == name), None)

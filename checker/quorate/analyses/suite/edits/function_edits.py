@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import ast
 import difflib
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.suite.edits.findings import FunctionEdit
-from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction
+from quorate.analyses.suite.edit_findings import FunctionEdit
+from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction, names_in
 
 CONTEXT_LINES = 2
 HEADER_LINES = 3
@@ -24,6 +25,8 @@ class EditedFunction:
     old: tuple[ModelFunction, ...]
     new: tuple[ModelFunction, ...]
     diff: tuple[str, ...]
+    new_numbers: frozenset[int] = frozenset()
+    """The integers that only the new version has, in its code or in a constant that it reads."""
 
     @property
     def versions(self) -> tuple[ModelFunction, ...]:
@@ -33,8 +36,16 @@ class EditedFunction:
     def names(self) -> set[str]:
         return {name for function in self.versions for name in function.names}
 
-    def as_finding(self, detectors: set[str]) -> FunctionEdit:
-        return FunctionEdit(self.versions[0].code.__name__, self.diff, frozenset(self.names & detectors))
+    def as_finding(self, detectors: Mapping[str, str]) -> FunctionEdit:
+        """`detectors` maps the old name of each detector to its new one."""
+        names = self.names
+        mentioned = frozenset(old for old, new in detectors.items() if old in names or new in names)
+        edited = mentioned & self._names_in_edited_statements()
+        return FunctionEdit(self.versions[0].code.__name__, self.diff, mentioned, edited)
+
+    def _names_in_edited_statements(self) -> set[str]:
+        kept = {ast.dump(node) for function in self.new for node in function.tree.body}
+        return names_in(node for function in self.old for node in function.tree.body if ast.dump(node) not in kept)
 
 
 @dataclass(frozen=True)
@@ -54,7 +65,7 @@ class SourcePair:
                 # An action may have been renamed.
                 by_key["root" if function.code is root else function.key][side].append(function)
         pairs = [(old, new) for old, new in by_key.values() if not self._have_same_code(old, new)]
-        return [EditedFunction(tuple(old), tuple(new), self._diff(old, new, reachable)) for old, new in pairs]
+        return [self._describe(old, new, reachable) for old, new in pairs]
 
     def _have_same_code(self, old: list[ModelFunction], new: list[ModelFunction]) -> bool:
         def meanings(functions: list[ModelFunction], names: Mapping[str, str]) -> list[tuple[str, ...]]:
@@ -63,18 +74,53 @@ class SourcePair:
 
         return meanings(old, self.renamed) == meanings(new, {})
 
-    def _diff(
+    def _describe(
         self, old: list[ModelFunction], new: list[ModelFunction], reachable: Sequence[list[ModelFunction]]
-    ) -> tuple[str, ...]:
-        """Return the heading and the changed lines of a function and of the constants that it reads, if any."""
+    ) -> EditedFunction:
         # A constant that only one version reads has not changed for that reason.
         names = {name for function in (*old, *new) for name in function.names}
         old_texts = [*self.old.definitions(names, reachable[0]), *(function.text for function in old)]
         new_texts = [*self.new.definitions(names, reachable[1]), *(function.text for function in new)]
-        before = [line for text in old_texts if text not in new_texts for line in text.splitlines()]
-        after = [line for text in new_texts if text not in old_texts for line in text.splitlines()]
-        lines = list(difflib.unified_diff(before, after, n=CONTEXT_LINES, lineterm=""))[HEADER_LINES:]
-        code = (new or old)[0].code
-        heading = f"{code.__qualname__} ({Path(code.__code__.co_filename).name}:{code.__code__.co_firstlineno}):"
-        marked = ("  …" if line.startswith("@@") else f"{line[0]} {line[1:]}".rstrip() for line in lines)
-        return (heading, *marked) if lines else ()
+        diff = _diff((new or old)[0], old_texts, new_texts)
+        return EditedFunction(
+            tuple(old), tuple(new), diff, frozenset(_numbers(self.new, new) - _numbers(self.old, old))
+        )
+
+
+def with_helpers_attached(edited: Sequence[EditedFunction]) -> list[EditedFunction]:
+    """Treat a helper that was extracted from an edited function, or inlined into it, as a part of that function."""
+    merged = {item: item for item in edited if item.old and item.new}
+    pending = [item for item in edited if item not in merged]
+    for owner, whole in merged.items():
+        while helper := next((item for item in pending if _calls(whole, item)), None):
+            pending.remove(helper)
+            whole = replace(
+                whole, old=whole.old + helper.old, new=whole.new + helper.new, diff=whole.diff + helper.diff
+            )
+        merged[owner] = whole
+    return [*merged.values(), *pending]
+
+
+def _calls(caller: EditedFunction, callee: EditedFunction) -> bool:
+    return any(function.code in other.callees for function in callee.versions for other in caller.versions)
+
+
+def _numbers(source: FunctionSource, functions: list[ModelFunction]) -> set[int]:
+    """Return the integer literals of some functions, and of the constants that they read."""
+    texts = source.definitions({name for function in functions for name in function.names}, functions)
+    # The arguments of a declaration, such as `Int(0, 3)`, are no values of the code.
+    constants = [tree for tree in map(ast.parse, texts) if not any(isinstance(n, ast.Call) for n in ast.walk(tree))]
+    nodes = (node for tree in (*constants, *(function.tree for function in functions)) for node in ast.walk(tree))
+    return {node.value for node in nodes if isinstance(node, ast.Constant) and isinstance(node.value, int)}
+
+
+def _diff(function: ModelFunction, old_texts: list[str], new_texts: list[str]) -> tuple[str, ...]:
+    """Return the heading of a function and the changed lines of its texts, or nothing if they are the same."""
+    before = [line for text in old_texts if text not in new_texts for line in text.splitlines()]
+    after = [line for text in new_texts if text not in old_texts for line in text.splitlines()]
+    lines = list(difflib.unified_diff(before, after, n=CONTEXT_LINES, lineterm=""))[HEADER_LINES:]
+    code = function.code.__code__
+    name = function.code.__qualname__.rpartition("<locals>.")[2]
+    heading = f"{name} ({Path(code.co_filename).name}:{code.co_firstlineno}):"
+    marked = ("  …" if line.startswith("@@") else f"{line[0]} {line[1:]}".rstrip() for line in lines)
+    return (heading, *marked) if lines else ()

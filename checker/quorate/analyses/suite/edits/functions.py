@@ -42,17 +42,21 @@ class ModelFunction:
     @functools.cached_property
     def names(self) -> set[str]:
         """The names and attributes in the source."""
-        return _names_in(self.tree.body)
+        return names_in(self.tree.body)
 
     @property
     def text(self) -> str:
-        """The source, or nothing if the function is generated."""
+        """The source as the user wrote it, if there is any."""
         code = self.code.__code__
         if is_generated_path(code.co_filename):
             return ""
         if self.code.__name__ == "<lambda>":
             return _text(code.co_filename, code.co_firstlineno, code.co_firstlineno)
-        return _text(code.co_filename, self.tree.lineno, self.tree.end_lineno)
+        # A step of a process is a part of the function around it.
+        nodes = (node for node in ast.walk(parse_file(code.co_filename).tree) if isinstance(node, ast.FunctionDef))
+        around = [node for node in nodes if node.lineno <= self.tree.lineno <= (node.end_lineno or 0)]
+        written = around[-1] if around else self.tree
+        return _text(code.co_filename, written.lineno, written.end_lineno)
 
 
 class FunctionSource(StepSource):
@@ -91,7 +95,7 @@ class FunctionSource(StepSource):
         for file, node in statements:
             if node not in seen and not is_generated_path(file):
                 seen.add(node)
-                yield from self._definitions(file, _names_in([node]), seen)
+                yield from self._definitions(file, names_in([node]), seen)
                 yield _text(file, node.lineno, node.end_lineno)
 
 
@@ -134,6 +138,9 @@ class FunctionRoles:
         """Return the functions that call `within`, and the helpers that compute values for them."""
         return self._with_helpers(item for item in self.functions if within in self._called(item))
 
+    def uses_detector(self, body: Any) -> bool:
+        return any(map(self._touches_detector, self.source.reachable(body)))
+
     def _callees(self, function: ModelFunction) -> list[ModelFunction]:
         return list(map(self.source.function, function.callees))
 
@@ -166,7 +173,7 @@ class FunctionRoles:
     def _touches_detector(self, function: ModelFunction) -> bool:
         # A method of a dataclass, or a write through a local, names only a field.
         indirect = [node for node in self._writes(function) if written_variable(node) not in self.source.variables]
-        return bool(function.names & self.detectors or _names_in(indirect) & self._detector_fields)
+        return bool(function.names & self.detectors or names_in(indirect) & self._detector_fields)
 
     def _takes_part_in_step(self, function: ModelFunction) -> bool:
         """Return True if a function has a guard, or changes the protocol's state itself."""
@@ -182,10 +189,10 @@ def _asserts(function: ModelFunction) -> bool:
 
 def _guard_names(function: ModelFunction) -> set[str]:
     calls = (node for node in ast.walk(function.tree) if isinstance(node, ast.Call))
-    return _names_in(call for call in calls if ast.unparse(call.func) in ("require", "within"))
+    return names_in(call for call in calls if ast.unparse(call.func) in ("require", "within"))
 
 
-def _names_in(roots: Iterable[ast.AST]) -> set[str]:
+def names_in(roots: Iterable[ast.AST]) -> set[str]:
     nodes = (node for root in roots for node in ast.walk(root) if isinstance(node, ast.Name | ast.Attribute))
     return {node.id if isinstance(node, ast.Name) else node.attr for node in nodes}
 

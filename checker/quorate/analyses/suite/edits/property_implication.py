@@ -8,7 +8,7 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.suite.edits.findings import PropertyEdit
+from quorate.analyses.suite.edit_findings import PropertyEdit
 from quorate.analyses.suite.edits.shared_state import InstancePair, SharedState, satisfy
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
@@ -40,30 +40,34 @@ class _Obligation:
 
 
 def compare_property(
-    pair: InstancePair, old: Property, new: Property, free: Sequence[str], deadline: Deadline
+    pair: InstancePair, old: Property, new: Property, free: Sequence[str], deadline: Deadline, *, is_violated: bool
 ) -> PropertyEdit:
     """Compare a property at the pair's values, and for all values of the parameters `free`.
 
-    Raises CannotEncode or LoadError if that is impossible.
+    If the claim is that the property `is_violated`, the direction is reversed, because a stronger one claims less.
+    Raises CannotEncode or LoadError if the comparison is impossible.
     """
-    obligations = _obligations(old, new)
+    obligations = _obligations(old, new, is_negated=is_violated)
     for obligation in obligations:
         if (witness := _find_witness(pair, obligation, deadline)) is not None:
             # A temporal formula may imply another although one of its conditions does not.
-            return PropertyEdit(witness=() if old.is_temporal else witness)
+            return PropertyEdit(witness=() if old.is_temporal or is_violated else witness)
     return PropertyEdit(implies_old=not free or all(_holds_for_any_size(pair, item, free) for item in obligations))
 
 
-def _obligations(old: Property, new: Property) -> list[_Obligation]:
+def _obligations(old: Property, new: Property, *, is_negated: bool) -> list[_Obligation]:
     # The meaning of these is not only in their conditions.
     if any(isinstance(prop, Refinement | Linearizability) for prop in (old, new)):
         raise CannotEncode("the property has a specification of its own")
-    if old.is_temporal and new.is_temporal:
-        atoms = dict.fromkeys(_corresponding_atoms(old.of_runs, new.of_runs, is_negated=False))
-        return [_Obligation(Property("invariant", a), Property("invariant", b), sign) for a, b, sign in atoms]
-    if old.kind != new.kind:
+    if old.kind == new.kind == "recoverable":
+        atoms = [(old.predicate, new.predicate, is_negated)]
+    elif old.is_temporal and new.is_temporal and "recoverable" not in (old.kind, new.kind):
+        atoms = list(dict.fromkeys(_corresponding_atoms(old.of_runs, new.of_runs, is_negated=is_negated)))
+    elif old.kind == new.kind:
+        return [_Obligation(old, new, is_negated)]
+    else:
         raise CannotEncode("the property is of another kind")
-    return [_Obligation(old, new, is_negated=False)]
+    return [_Obligation(Property("invariant", a), Property("invariant", b), sign) for a, b, sign in atoms]
 
 
 def _corresponding_atoms(

@@ -13,6 +13,8 @@ class FunctionEdit:
     name: str
     diff: tuple[str, ...]
     detectors: frozenset[str] = frozenset()
+    edited_detectors: frozenset[str] = frozenset()
+    """The detectors in the statements that differ."""
 
 
 @dataclass(frozen=True)
@@ -25,6 +27,8 @@ class ActionEdit:
     """True if the edits of the other functions lose no claim."""
     keeps_bounds: bool = False
     """True if the action prunes no step that it took before."""
+    may_depend_on_size: bool = False
+    """True if the edit may evade a check or tighten a bound only at sizes that were not compared."""
 
     @property
     def diff(self) -> tuple[str, ...]:
