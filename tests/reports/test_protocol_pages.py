@@ -41,8 +41,8 @@ def test_readme_demo_output_is_current(demo_output, repository):
     assert len(demo_output.splitlines()) <= 30
 
 
-def follow(text, edited_file, quorate, monkeypatch):
-    """Apply each diff of a page to `edited_file`, run its commands, compare their output, and return the exit codes."""
+def follow(text, edited_files, quorate, monkeypatch):
+    """Apply each diff of a page to its one of the `edited_files`, run the commands, and return their exit codes."""
     for name in ("AUTHOR", "COMMITTER"):
         monkeypatch.setenv(f"GIT_{name}_NAME", "Reader")
         monkeypatch.setenv(f"GIT_{name}_EMAIL", "reader@example.org")
@@ -53,7 +53,7 @@ def follow(text, edited_file, quorate, monkeypatch):
             lines = body.splitlines()
             old = "\n".join(line[1:] for line in lines if not line.startswith("+"))
             new = "\n".join(line[1:] for line in lines if not line.startswith("-"))
-            assert edited_file.read_text().count(old) == 1
+            [edited_file] = [file for file in edited_files if file.read_text().count(old) == 1]
             edited_file.write_text(edited_file.read_text().replace(old, new))
         for command, shown in re.findall(
             r"^\$ (.*)\n((?:[^$].*\n)*)", body if language == "console" else "", re.MULTILINE
@@ -72,11 +72,12 @@ def follow(text, edited_file, quorate, monkeypatch):
 
 def test_readme_protocol_change_is_current(quorate, repository, monkeypatch):
     section = (repository / "README.md").read_text().partition("## Verify a protocol change")[2].partition("\n## ")[0]
-    assert follow(section, Path("paxos.py"), quorate, monkeypatch) == [0, 12]
+    assert follow(section, [Path("paxos.py")], quorate, monkeypatch) == [0, 12]
 
 
 def test_regression_testing_guide_output_is_current(quorate, repository, monkeypatch):
     # The edit that loses its proof is safe, so a longer hunt would find nothing either.
     monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 10)
     guide = (repository / "docs/how-to/regression-test.md").read_text()
-    assert follow(guide, Path("raft/replication.py"), quorate, monkeypatch) == [0, 10, 0, 12, 20, 0]
+    edited_files = [Path("raft/replication.py"), Path("raft/figure2.py")]
+    assert follow(guide, edited_files, quorate, monkeypatch) == [0, 10, 0, 12, 20, 10, 0]

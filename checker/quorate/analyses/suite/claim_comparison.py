@@ -7,7 +7,16 @@ from dataclasses import dataclass, replace
 
 from quorate.analyses.suite.baseline import CheckRecord
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, LostClaim, SuiteClaim, rule_of
+from quorate.analyses.suite.claims import (
+    REDEFINED,
+    WEAKER,
+    ClaimScope,
+    EvidenceKind,
+    Fingerprinted,
+    LostClaim,
+    SuiteClaim,
+    rule_of,
+)
 from quorate.analyses.suite.code_comparison import CodeComparison
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.count_comparison import with_differences
@@ -146,7 +155,7 @@ def find_lost_claims(
     for name in changed:
         if any(new.subject.name == name for new in unmatched):
             edit = edits.properties.get(name, PropertyEdit())
-            change = "is weaker" if edit.witness else "was redefined"
+            change = WEAKER if edit.witness else REDEFINED
             losses.append(LostClaim(comparison.check, "redefined", name, change, (*edit.witness, *edit.diff)))
         else:
             losses.append(LostClaim(comparison.check, "removed", name, "is no longer checked"))

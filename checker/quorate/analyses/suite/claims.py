@@ -17,6 +17,10 @@ ParameterValue: TypeAlias = int | bool | str
 ASSERTION = "assertion"
 """The kind of a claim about an `assert` in a step."""
 
+WEAKER = "is weaker"
+"""The change of a property for which a state is known that only its old version rejects."""
+REDEFINED = "was redefined"
+
 
 def rule_of(subject: str) -> str:
     """Return the name by which a suite waives a claim's subject: an assertion's message, or a property's name."""

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from quorate.analyses.suite.claims import LostClaim
+from quorate.analyses.suite.claims import REDEFINED, WEAKER, LostClaim
 
 
 @dataclass(frozen=True)
@@ -18,6 +18,9 @@ class LossEntry:
 
 def group_losses(losses: Sequence[LostClaim], *, with_checks: bool = True) -> list[LossEntry]:
     """Return an entry for each change of scope or of code, with all the claims that it affects."""
+    # A state that one check has found shows the weakening for the other checks too.
+    weaker = {loss.subject for loss in losses if loss.change == WEAKER}
+    losses = [replace(loss, change=WEAKER, details=()) if _is_undecided(loss, weaker) else loss for loss in losses]
     details: dict[tuple[str, str], tuple[str, ...]] = {}
     for loss in losses:
         # Each check finds a state of its own size. The shortest one is the easiest to read.
@@ -38,6 +41,10 @@ def group_losses(losses: Sequence[LostClaim], *, with_checks: bool = True) -> li
         shown = details[first.subject, first.change]
         entries.append(LossEntry(line, () if any(entry.details == shown for entry in entries) else shown))
     return entries
+
+
+def _is_undecided(loss: LostClaim, subjects: set[str]) -> bool:
+    return loss.change == REDEFINED and loss.subject in subjects
 
 
 def _length(lines: tuple[str, ...]) -> int:

@@ -208,6 +208,13 @@ def test_a_weaker_property_is_shown_with_a_state(replacements, heading):
     assert (loss.change, loss.details[0]) == ("is weaker", heading)
 
 
+@pytest.mark.slow
+def test_a_weaker_property_has_one_entry_for_searches_and_proofs():
+    suite = SEARCH + "parameters = { n = 5 }\n" + PROOF
+    result = after("return not self.overtook", "return not self.overtook or self.y > 3", model=COUNTERS, suite=suite)
+    assert [entry.line for entry in group_losses(result.lost_claims)] == ["never_overtook is weaker, in 2 checks"]
+
+
 def test_only_the_old_invariant_rejects_the_state():
     [loss] = after(*ordered("self.backup <= self.primary + 1")).lost_claims
     state = dict(line.strip().split(" = ") for line in loss.details[1:3])
