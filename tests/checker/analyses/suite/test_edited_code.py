@@ -285,6 +285,20 @@ def test_a_proof_for_any_size_is_not_cleared_at_one_size(replacements, exit_code
 
 
 @pytest.mark.slow
+def test_a_role_and_an_accessor_with_a_precondition_make_no_function_a_check():
+    """A suite without a search lists every variable as a detector."""
+    accessor = '\n    def room(self):\n        assert self.x <= self.n, "in range"\n        return self.n - self.x\n'
+    model = COUNTERS.replace("self.x < self.n and", "self.is_up and self.room() > 0 and") + accessor
+    model = model.replace("    overtook =", "    is_up = Bool(init=True)\n    overtook =")
+    model = model.replace("self.x >= self.y", "self.x >= self.y or not self.is_up")
+    model += "\n    @action\n    def wait(self):\n        require(self.is_up and self.room() > 0)\n"
+    result = after(
+        "require(self.is_up and self.room() > 0)", "require(self.room() >= 1 and self.is_up)", model=model, suite=PROOF
+    )
+    assert result.exit_code == 0
+
+
+@pytest.mark.slow
 def test_a_caller_cannot_tighten_a_bound_at_a_larger_size():
     model = COUNTERS.replace("require(self.x < self.n and self.is_behind())", "self.limit(self.n)")
     model += "\n    def limit(self, top):\n        within(self.x < top)\n"

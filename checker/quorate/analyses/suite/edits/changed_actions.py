@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
+from quorate.analyses.suite.claims import Fingerprinted
 from quorate.analyses.suite.code_comparison import CodeComparison
 from quorate.analyses.suite.edit_findings import ActionEdit, EditFindings
 from quorate.analyses.suite.edits.action_equivalence import StepComparison, StepRelation, compare_action
@@ -45,11 +46,15 @@ class CheckedInstance:
 class ChangedActions:
     """The changed actions of a class that has the checked `instances`, the smallest first.
 
-    `claimed` has the variables that the recorded claims read.
+    `subjects` are those of the recorded claims.
     """
 
     def __init__(
-        self, code: CodeComparison, instances: Sequence[CheckedInstance], claimed: set[str], deadline: Deadline
+        self,
+        code: CodeComparison,
+        instances: Sequence[CheckedInstance],
+        subjects: set[Fingerprinted],
+        deadline: Deadline,
     ) -> None:
         self.code = code
         self.instances = instances
@@ -61,7 +66,7 @@ class ChangedActions:
         self.new_bodies = _action_bodies(new)
         listed = {detector.name for detector in code.old.detectors}
         try:
-            detectors = true_detectors(old, listed, claimed)
+            detectors = true_detectors(old, listed, subjects)
         except LoadError:
             detectors = listed.intersection(old._meta.variables)
         self.detectors = {name: code.renamed_variables.get(name, name) for name in detectors}

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection
 
+from quorate.analyses.suite.claims import Fingerprinted
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_actions
 from quorate.compiler.ir_walk import locals_read, read_set, write_set
@@ -15,20 +16,30 @@ from quorate.language.model import Model
 from quorate.language.types import BoolType, EnumType, NetworkType, Type
 
 
-def true_detectors(model: Model, listed: Collection[str], claimed: Collection[str]) -> set[str]:
-    """Return the `listed` variables that restrict only the actions that write them, and those that may hold a flag.
+def true_detectors(model: Model, listed: Collection[str], subjects: Collection[Fingerprinted]) -> set[str]:
+    """Return the `listed` variables that record rather than decide, given the `subjects` of the recorded claims.
 
-    A history variable counts only if it is among the variables that are `claimed` about. The others serve only lemmas.
     Raises LoadError if the model does not compile.
     """
+    claimed = {name for subject in subjects for name in subject.variables}
     kinds = {name: kind for name, kind in model._meta.variables.items() if name in listed}
-    kinds = {name: kind for name, kind in kinds.items() if name in claimed or not model._declared[name]._is_history}
-    flags = {name for name, kind in kinds.items() if _may_hold_flag(kind)}
-    if flags == kinds.keys():
+    # Other history variables serve only the lemmas of a proof.
+    candidates = {name for name in kinds if name in claimed or not model._declared[name]._is_history}
+    flags = {name for name in _sole_inputs(model, listed, subjects) & candidates if _may_hold_flag(kinds[name])}
+    if flags == candidates:
         return flags
     system = compile_actions(model)
-    guarded = {system.variables[index][0] for index in _guard_inputs(system)}
-    return flags | (kinds.keys() - guarded)
+    flow = _DataFlow(system)
+    # In `require(self.errors < 2); self.errors += 1`, the guard only keeps a counter that a claim reads in its range.
+    deciding = flow.inputs_of(flow.required_by_others) | (flow.inputs_of(flow.guarded) - claimed)
+    return flags | (candidates - deciding)
+
+
+def _sole_inputs(model: Model, listed: Collection[str], subjects: Collection[Fingerprinted]) -> set[str]:
+    """Return each variable that is the only `listed` one that some invariant reads."""
+    invariants = {prop.name for prop in model._meta.model_properties() if prop.kind == "invariant"}
+    inputs = (set(subject.variables).intersection(listed) for subject in subjects if subject.name in invariants)
+    return {name for names in inputs if len(names) == 1 for name in names}
 
 
 def _may_hold_flag(kind: Type) -> bool:
@@ -36,31 +47,29 @@ def _may_hold_flag(kind: Type) -> bool:
     return not isinstance(kind, NetworkType) and any(isinstance(part, BoolType | EnumType) for part in kind.walk())
 
 
-def _guard_inputs(system: ir.System) -> set[int]:
-    """Return the variables that decide which steps are possible, directly or through others."""
-    flow = _DataFlow()
-    for action in system.actions:
-        flow.add_action(action)
-    pending = list(flow.guarded)
-    for variable in pending:  # the list grows
-        pending += flow.sources[variable].difference(pending)
-    return set(pending)
-
-
 class _DataFlow:
-    """The variables that the guards read, and the `sources` of each variable's new values."""
+    """The variables that the guards of a system read, and the sources of each variable's new values."""
 
-    def __init__(self) -> None:
+    def __init__(self, system: ir.System) -> None:
         self.guarded: set[int] = set()
-        self.sources: dict[int, set[int]] = defaultdict(set)
+        self.required_by_others: set[int] = set()
+        """The variables that a `require` reads in an action that does not write them."""
+        self._names = [name for name, _ in system.variables]
+        self._sources: dict[int, set[int]] = defaultdict(set)
         self._locals: dict[int, set[int]] = defaultdict(set)
-        self._written: set[int] = set()
+        for action in system.actions:
+            self._locals.clear()
+            self._written = write_set(action)
+            self.guarded |= read_set(action.choices)
+            self.required_by_others |= read_set(action.choices)
+            self._follow(action.body, set())
 
-    def add_action(self, action: ir.ActionIR) -> None:
-        self._locals.clear()
-        self._written = write_set(action)
-        self.guarded |= read_set(action.choices)
-        self._follow(action.body, set())
+    def inputs_of(self, variables: set[int]) -> set[str]:
+        """Return the names of some variables, and of those from which they are computed."""
+        pending = list(variables)
+        for variable in pending:  # the list grows
+            pending += self._sources[variable].difference(pending)
+        return {self._names[index] for index in pending}
 
     def _inputs(self, node: object) -> set[int]:
         return read_set(node).union(*(self._locals[slot] for slot in locals_read(node)))
@@ -75,10 +84,12 @@ class _DataFlow:
                 case ir.Assign(slot, value):
                     self._locals[slot] |= self._inputs(value) | conditions
                 case ir.Store(target) | ir.Update(target):
-                    self.sources[target.variable] |= self._inputs(node) | conditions
-                case ir.Guard("require", condition):
-                    # In `require(self.errors < 2); self.errors += 1`, the guard only keeps a counter in its range.
-                    self.guarded |= (self._inputs(condition) | conditions) - self._written
+                    self._sources[target.variable] |= self._inputs(node) | conditions
+                case ir.Guard(kind, condition) if kind != "assert":
+                    inputs = self._inputs(condition) | conditions
+                    self.guarded |= inputs
+                    if kind == "require":
+                        self.required_by_others |= inputs - self._written
                 case ir.Branch(condition, then, otherwise):
                     self._follow((*then, *otherwise), conditions | self._inputs(condition))
                 case ir.For(slot, domain, inner):

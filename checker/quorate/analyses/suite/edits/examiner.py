@@ -166,10 +166,9 @@ class _ClassExaminer:
                 values = self.instances(item).new._meta.parameter_values
                 sizes = tuple(sorted(_proof_sizes(item.free, values)))
                 instances.append(CheckedInstance({**values, **dict(sizes)}, partial(self.instances, item, sizes)))
-        claims = (claim for item in self.checks for claim in item.record.claims or ())
-        claimed = {name for claim in claims for name in claim.subject.variables}
+        subjects = {claim.subject for item in self.checks for claim in item.record.claims or ()}
         smallest = self.ordered[0]
-        changed = ChangedActions(smallest.code, instances, claimed, self.deadline)
+        changed = ChangedActions(smallest.code, instances, subjects, self.deadline)
         findings = changed.examine(has_other_counts=any(map(_has_other_steps, self.checks)))
         if smallest.outcome.counts is not None:
             return findings

@@ -121,7 +121,7 @@ class FunctionRoles:
             item for item in self.functions if self._touches_detector(item) or (may_assert(item) and _asserts(item))
         }
         # Calling a function that only checks is like asserting: the caller chooses what is compared.
-        pending = list(checks - self._active)
+        pending = [item for item in checks - self._active if not _returns_value(item)]
         for monitor in pending:  # the list grows
             callers = {item for item in self.functions if monitor.code in item.callees} - checks
             pending += callers - self._active
@@ -166,8 +166,11 @@ class FunctionRoles:
         fresh = {_assigned_name(node) for node in nodes if _is_fresh(getattr(node, "value", None))}
         for node in nodes:
             write = own_write(node)
-            is_helper_call = isinstance(node, ast.Expr) and write is not None and function.callees
-            if write is not None and not is_helper_call and getattr(root_name(write.owner), "id", "") not in fresh:
+            if write is None or getattr(root_name(write.owner), "id", "") in fresh:
+                continue
+            # A method of the model may be named like one of a collection, as in `self.send(m)`.
+            is_method_call = isinstance(node, ast.Call) and ast.unparse(write.owner) in ("self", "super()")
+            if not (function.callees and (is_method_call or isinstance(node, ast.Expr))):
                 yield node
 
     def _touches_detector(self, function: ModelFunction) -> bool:
@@ -185,6 +188,10 @@ class FunctionRoles:
 
 def _asserts(function: ModelFunction) -> bool:
     return any(isinstance(node, ast.Assert | ast.Raise) for node in ast.walk(function.tree))
+
+
+def _returns_value(function: ModelFunction) -> bool:
+    return any(isinstance(node, ast.Return) and node.value is not None for node in ast.walk(function.tree))
 
 
 def _guard_names(function: ModelFunction) -> set[str]:
