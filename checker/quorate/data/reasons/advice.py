@@ -180,7 +180,7 @@ def describe_note(note: AdviceNote) -> str:
         case BaselineDiffers(loses_claims=True):
             return "review each lost claim; `quorate test --update` accepts them, and notes that in the baseline"
         case BaselineDiffers():
-            return "if the change is intended, run `quorate test --update-behavior` to accept it"
+            return "if this is intended, run `quorate test --update-behavior` to accept it"
         case MissingDecorator(diagnostic):
             return f"{diagnostic.message}: {diagnostic.hint}"
         case HiddenBugWarning(diagnostic):

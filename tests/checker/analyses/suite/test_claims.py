@@ -128,7 +128,7 @@ def test_weaker_claim_fails_until_it_is_accepted(suite, old, new, kind, subject)
     result = run()
     assert result.exit_code == Exit.VACUOUS
     assert (kind, subject) in {(loss.kind, loss.subject) for loss in result.lost_claims}
-    with pytest.raises(AssertionError, match="claims were lost"):
+    with pytest.raises(AssertionError, match="Claims were lost"):
         result.assert_verified()
     assert "accepted: " in str(run(update=True))
     run().assert_verified()

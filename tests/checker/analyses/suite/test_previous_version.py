@@ -347,7 +347,9 @@ def test_base_notices_a_redirected_step_that_keeps_the_counts():
     edit("n == 1)\n        self.n = 3", "n == 3)\n        self.n = 0")
     accept()
     edit("n = 0", "n = 1")
-    result = run_suite(workers=1, base="HEAD")
+    assert run_suite(workers=1).exit_code == 10
+    accept()
+    result = run_suite(workers=1, base="HEAD~1")
     assert (result.exit_code, len(result.base.changed)) == (0, 1)
 
 
