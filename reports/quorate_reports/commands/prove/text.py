@@ -274,8 +274,9 @@ def _write_inferred_lemmas(page: TextPage, result: ProofResult, *, verbose: bool
         page.line(f"The proof uses {pluralize(len(result.found), 'inferred lemma')}:", indent=2)
         for lemma in result.found:
             page.blank()
-            page.line(printable(lemma.sentence), indent=2, hang=2)
-            page.line((printable(lemma.condition), BOLD), indent=6, hang=2)
+            if lemma.sentence:
+                page.line(printable(lemma.sentence), indent=2, hang=2)
+            page.line((printable(lemma.condition), BOLD), indent=6 if lemma.sentence else 2, hang=2)
         if not is_fully_parameterized(result) and _has_size(result):
             page.blank()
             page.line("`--save FILE` writes them as Python.", indent=2)

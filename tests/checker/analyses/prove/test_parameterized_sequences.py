@@ -50,7 +50,7 @@ def test_queue_head_lemma_is_inferred_for_any_size():
     result = quorate.prove(Line, for_any=["customers"], lemma_time=20, workers=1)
     assert isinstance(result.verdict, Proved)
     assert (result.unbounded, result.tried, len(result.found)) == (("customers",), (), 1)
-    assert result.found[0].sentence == "If customer i has served, then i is the first in line."
+    assert result.found[0].sentence == "If served of customer i is true, then the first entry of line is i."
     assert isinstance(quorate.check(Pushy, z3_time=0).verdict, Violated)
     assert not isinstance(quorate.prove(Pushy, for_any=["customers"], workers=1).verdict, Proved)
 

@@ -1,4 +1,4 @@
-"""Render a clause as the Python source of an `@invariant`, with an English docstring."""
+"""Render a clause as the Python source of an `@invariant`, with an English docstring if it has one."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def clause_to_lemma(clause: Clause, vocabulary: Vocabulary, name: str) -> FoundL
     """Convert a clause to a universally quantified implication, written as an invariant called `name`."""
     names = [n for n in vocabulary.bound if any(n in vocabulary.atoms[atom].names for atom, _ in clause)]
     given, then = _split_implication(clause, vocabulary)
-    doc = describe_implication(given, then, vocabulary)
+    doc = describe_implication(given, then, vocabulary.variables)
     loops = dict(zip(names, vocabulary.variables.for_clauses(names), strict=True))
     for index in filter(vocabulary.variables.is_index_only, names):
         # Loop over `range(len(...))`: no fixed range covers a sequence of arbitrary length.
@@ -46,7 +46,7 @@ def _drop_conjunct(conjunct: str, conditions: list[str]) -> list[str]:
     return [text.removeprefix(f"{conjunct} and ") for text in conditions if text != conjunct]
 
 
-def format_lemma(name: str, given: str, then: str, loops: list[str], sentence: str) -> FoundLemma:
+def format_lemma(name: str, given: str, then: str, loops: list[str], sentence: str = "") -> FoundLemma:
     """Write the invariant that `given` implies `then` in all iterations of `loops`. Either side may be empty."""
     member = re.fullmatch(r"(\w+|m\.\w+\([^()]*\)) in ([\w.\[\]]+)", given)
     negation = f"{member[1]} not in {member[2]}" if member else f"not ({given})" if " " in given else f"not {given}"
@@ -59,10 +59,10 @@ def format_lemma(name: str, given: str, then: str, loops: list[str], sentence: s
             else ["not any(", given or "True", *loops]
         )
         body = "\n        ".join(lines) + "\n    )"
-    doc = "\n    ".join(wrap(f'"""{sentence}"""', 100))
+    doc = wrap(f'"""{sentence}"""', 100) if sentence else []
     return FoundLemma(
         name,
-        f"@invariant\ndef {name}(m):\n    {doc}\n    return {body}\n",
+        "\n    ".join([f"@invariant\ndef {name}(m):", *doc, f"return {body}\n"]),
         f"{then} if {given}" if given and then else then or negation,
         sentence,
     )

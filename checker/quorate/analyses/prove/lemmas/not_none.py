@@ -31,12 +31,12 @@ def not_none_lemmas(
         for node, scope in writer.expressions(action):
             if is_unwrapping(node) and (action.name, system.sites[node.site].span) in places:
                 with suppress(NoSourceError):
-                    lemma = _lemma(writer, next(names), action.name, node.value, scope)
+                    lemma = _lemma(writer, next(names), node.value, scope)
                     lemmas.setdefault(lemma.condition, lemma)
     return list(lemmas.values())
 
 
-def _lemma(writer: PythonWriter, name: str, action: str, optional: ir.Expr, scope: SourceScope) -> FoundLemma:
+def _lemma(writer: PythonWriter, name: str, optional: ir.Expr, scope: SourceScope) -> FoundLemma:
     if len(scope.loops) > len(VARIABLE_NAMES):
         raise NoSourceError
 
@@ -46,8 +46,7 @@ def _lemma(writer: PythonWriter, name: str, action: str, optional: ir.Expr, scop
     value = writer.write(optional, scope)
     given = source(" and ".join(scope.conditions)) if scope.conditions else ""
     loops = [f"for {source(variable)} in {source(domain)}" for variable, domain in _needed_loops(scope, value)]
-    sentence = f"Whenever {action} uses {source(value).removeprefix('m.')}, it is not None."
-    return format_lemma(name, given, source(f"{value} is not None"), loops, sentence)
+    return format_lemma(name, given, source(f"{value} is not None"), loops)
 
 
 def _needed_loops(scope: SourceScope, value: str) -> Iterator[tuple[str, str]]:
