@@ -250,7 +250,44 @@ def test_a_loop_may_read_the_message_types_that_it_does_not_send():
     assert proved(Answers) == {"replies_were_requested"}
     for model in (AnswersTheFirst, AnswersIfQuiet, AnswersUnlessAnother):
         [refusal] = attempt(model).unsupported
-        assert "read or write the same part of the state" in refusal.message
+        assert "not known to access separate parts of a variable" in refusal.message
+
+
+class ResetsOthers(Model):
+    """The helper reads a term that the loop changes, so it must be evaluated in the state before the loop."""
+
+    nodes = Param(3, minimum=1)
+    N = Node(nodes)
+    term = Map(N, Int(0, 1), init=0)
+
+    def others(self, node):
+        everyone = set(self.N)
+        return everyone if self.term[node] else everyone - {node}
+
+    @action(node=N)
+    def take_over(self, node):
+        self.term[node] = 1
+        for n in self.others(node) - {node}:
+            self.term[n] = 0
+
+    @action(node=N)
+    def give_up(self, node):
+        for n in self.others(node):
+            self.term[n] = 0
+
+    @invariant
+    def has_one_term(self):
+        return sum(1 for n in self.N if self.term[n] == 1) <= 1
+
+    @invariant
+    def has_no_term(self):
+        return all(self.term[n] == 0 for n in self.N)
+
+
+@pytest.mark.slow
+def test_a_loop_may_range_over_the_result_of_a_helper_with_locals():
+    assert proved(ResetsOthers) == {"has_one_term"}
+    validate(ResetsOthers)
 
 
 class NewestReport(Model):

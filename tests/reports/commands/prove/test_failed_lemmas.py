@@ -86,4 +86,4 @@ def test_a_lemma_without_a_parameterized_encoding_is_named(quorate, tmp_path):
     source = MODEL.replace("return not any(m.marked[i] for i in m.Peer)", loop)
     (tmp_path / "marks.py").write_text(source)
     text = quorate("prove", str(tmp_path / "marks.py"), "--k", "1", "--workers", "1", "-p", "nodes=any").out
-    assert "marks.py:8: cannot encode never_marked: unsupported loop that carries" in " ".join(text.split())
+    assert "marks.py:8: cannot encode never_marked: unsupported loop that assigns a local" in " ".join(text.split())

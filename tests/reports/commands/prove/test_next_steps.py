@@ -214,7 +214,7 @@ def test_a_violation_at_the_given_values_gets_no_assumption(prove):
 def test_a_headline_starts_with_what_is_proved_at_one_size_and_the_rewrite_proves_it(prove):
     _, text = prove(BALLOTS)
     assert text.startswith("✓ one_winner is proved at one size only, and one_ballot_each for any number of voters")
-    assert "model.py:16: one_winner tests a quorum of messages" in text
+    assert "model.py:16: one_winner evaluates a count other than that of one set of nodes" in text
     assert "checkpoint" not in text
 
     senders = "{b.src for b in self.network.of(self.Ballot) if b.yes == yes}"

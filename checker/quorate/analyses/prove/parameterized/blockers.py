@@ -14,6 +14,7 @@ from typing import Any
 import z3
 
 from quorate.analyses.prove.parameterized.model_formulas import ModelFormulas
+from quorate.analyses.prove.parameterized.refusals import refusal_diagnostic
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.statements import ParameterizedExecutor, execute_action
 from quorate.analyses.prove.parameterized.values import Value
@@ -38,9 +39,11 @@ def find_blockers(formulas: ModelFormulas, part: Part) -> list[Diagnostic]:
             executor.evaluate(part.condition)
     diagnostics = []
     for error in executor.errors:
-        diagnostic = unsupported_diagnostic(error, formulas.system, part)
-        is_weak = isinstance(error, _WeakEncoding)
-        diagnostics.append(replace(diagnostic, message=f"{part.name} tests a {error}") if is_weak else diagnostic)
+        if isinstance(error, _WeakEncoding):
+            diagnostic = unsupported_diagnostic(error, formulas.system, part)
+            diagnostics.append(replace(diagnostic, message=f"{part.name} evaluates a {error}"))
+        else:
+            diagnostics.append(refusal_diagnostic(error, formulas.system, part))
     return list(dict.fromkeys(diagnostics))
 
 

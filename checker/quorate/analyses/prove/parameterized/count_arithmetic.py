@@ -103,9 +103,9 @@ def choose_count(theory: ModelTheory, test: BoolTerm, a: Value, b: Value) -> Cou
     return CountExpr(shared, offset).plus(a.guarded_by(test)).plus(b.guarded_by(not_(test)))
 
 
-def _counted_sorts(value: Value) -> list[str]:
+def _counted_sorts(value: Value) -> set[tuple[str, ...]]:
     groups = value.groups if isinstance(value, CountExpr) else ()
-    return [variable.sort().name() for variables, _, _ in groups for variable in variables]
+    return {tuple(variable.sort().name() for variable in variables) for variables, _, _ in groups if variables}
 
 
 def _have_one_factor(*values: Value) -> bool:

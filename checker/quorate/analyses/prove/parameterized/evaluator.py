@@ -105,16 +105,19 @@ class ParameterizedEvaluator(ComprehensionEvaluator):
             self.locals = {slot: value for slot, value in self.locals.items() if slot in outer_slots}
 
     def _can_unroll(self, domain: ir.Domain) -> bool:
+        outer_locals = dict(self.locals)
         is_finite = not any(variables for variables, *_ in self._domain_shapes(domain))
+        # The domain is evaluated again, and the locals of its helpers must then be unbound.
+        self.locals = outer_locals
         return is_finite and self._orders[id(domain)].is_fixed
 
     def iter_domain(self, domain: ir.Domain) -> Iterator[tuple[BoolTerm, Value]]:
         """Unroll a loop into the guard and item of each iteration, or raise CannotEncode."""
         for variables, guard, item, copies in self._domain_shapes(domain):
             if variables:
-                raise refusals.DEPENDENT_ITERATIONS.error()
+                raise refusals.LOOP_IN_PROPERTY.error()
             if not self._orders[id(domain)].is_fixed:
-                raise refusals.LIST_POSITION.error()
+                raise refusals.LIST_ORDER.error()
             if not isinstance(copies, int) or copies != 1:
                 raise refusals.LOOP_OVER_BAG.error()
             yield guard, item

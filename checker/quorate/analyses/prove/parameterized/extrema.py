@@ -51,7 +51,7 @@ def first_element(axioms: AxiomStore, items: UnorderedList) -> Value:
     shapes = list(items.elements(axioms))
     order = items.order
     if not order.is_fixed:
-        raise refusals.LIST_POSITION.error()
+        raise refusals.LIST_ORDER.error()
     firsts = []
     for number, (variables, guard, item, _) in enumerate(shapes):
         # The shapes of a concatenation come from loops with different orders.

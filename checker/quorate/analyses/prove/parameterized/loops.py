@@ -62,10 +62,11 @@ def _scalar_positions(position: KeyPosition, value: Value) -> Iterator[tuple[Key
 
 
 def require_order_independence(node: ir.For, outer_slots: Collection[int]) -> None:
-    """Raise CannotEncode if the loop may exit early or assigns one of `outer_slots`, so that its order matters."""
+    """Raise CannotEncode if the loop may exit early or its body assigns one of `outer_slots`."""
     if jump_targets(node):
         raise refusals.EARLY_EXIT.error()
-    if assigned_slots(node).keys() & outer_slots:
+    # The domain is evaluated before the first iteration, and assigns only the locals of the helpers that it calls.
+    if assigned_slots(node.body).keys() & outer_slots:
         raise refusals.DEPENDENT_ITERATIONS.error()
 
 

@@ -15,6 +15,7 @@ from quorate.analyses.prove.assumptions import constraint_clauses
 from quorate.analyses.prove.parameterized.evaluator import ParameterizedEvaluator
 from quorate.analyses.prove.parameterized.network_limits import find_network_limits
 from quorate.analyses.prove.parameterized.parametric_model import parameterize_build
+from quorate.analyses.prove.parameterized.refusals import refusal_diagnostic
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
 from quorate.analyses.prove.parameterized.step_parts import StepPart, split_action
@@ -28,7 +29,6 @@ from quorate.data.errors import Diagnostic, Span
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.generated_steps import transaction_of
 from quorate.language.properties.base import Property
-from quorate.smt.encoding import unsupported_diagnostic
 from quorate.smt.terms import BoolTerm, and_, not_, or_
 from quorate.smt.values import CannotEncode
 
@@ -75,7 +75,7 @@ class ModelFormulas:
         """
         for number, action in enumerate(self.system.actions):
             if (error := _encoding_error(partial(self.parts, number))) is not None:
-                diagnostic = unsupported_diagnostic(error, self.system, action)
+                diagnostic = refusal_diagnostic(error, self.system, action)
                 if (method := transaction_of(self.model, action.name)) is not None:
                     # The construct at fault is in the code generated for the statement.
                     message = f"cannot generalize the transaction {method}: its statements need fixed parameter values"
@@ -90,7 +90,7 @@ class ModelFormulas:
 
     def property_error(self, goal: int) -> Diagnostic | None:
         error = _encoding_error(partial(self.hypothesis, goal))
-        return None if error is None else unsupported_diagnostic(error, self.system, self.system.properties[goal])
+        return None if error is None else refusal_diagnostic(error, self.system, self.system.properties[goal])
 
     # -- formulas
 
