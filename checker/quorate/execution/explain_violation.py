@@ -7,6 +7,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from quorate.data.fairness_notes import FairnessNote
+from quorate.data.reasons.trace_notes import TraceNote, describe_note
 from quorate.data.trace import DETAIL_PREFIX, VIOLATED_HEADING, StatePath, Trace
 from quorate.execution.causes.alternatives import MAX_ALTERNATIVES
 from quorate.execution.causes.cells import TypedCell, variable_cell
@@ -53,7 +55,7 @@ def _explained(trace: Trace, reason: Reason | None, model: Model, states: Sequen
     visible = [path for path in (*cells, *violation.other_operands(cells)) if not path[0].startswith("_")]
     values = value_lines(visible, violation.variable_at, violation.steps)
     lines = [_abbreviate(line, bindings) for line in lines]
-    lines += _dated([value._replace(text=_abbreviate(value.text, bindings)) for value in values])
+    lines += dated_lines([value._replace(text=_abbreviate(value.text, bindings)) for value in values])
     if violation.search.is_exhausted:
         lines.append("other values may also decide: the search for them reached its limit")
     return replace(
@@ -64,8 +66,14 @@ def _explained(trace: Trace, reason: Reason | None, model: Model, states: Sequen
     )
 
 
-def with_notes(trace: Trace, *notes: str) -> Trace:
-    return replace(trace, reasons=(*trace.reasons, *notes))
+def with_notes(trace: Trace, *notes: TraceNote) -> Trace:
+    fairness_notes = (*trace.fairness_notes, *(note for note in notes if isinstance(note, FairnessNote)))
+    return replace(trace, reasons=(*trace.reasons, *map(describe_note, notes)), fairness_notes=fairness_notes)
+
+
+def without_fairness_notes(trace: Trace) -> Trace:
+    texts = set(map(describe_note, trace.fairness_notes))
+    return replace(trace, reasons=tuple(text for text in trace.reasons if text not in texts), fairness_notes=())
 
 
 class _ViolatingStates:
@@ -144,7 +152,7 @@ def _abbreviate(text: str, bindings: Bindings) -> str:
     return text
 
 
-def _dated(values: Sequence[ValueLine]) -> list[str]:
+def dated_lines(values: Sequence[ValueLine]) -> list[str]:
     """Format the values with their steps in a column. Of too many, keep those that changed last."""
     latest = sorted(values, key=lambda value: -value.step)[:MAX_VALUE_LINES]
     shown = [value for value in values if value in latest or len(values) == MAX_VALUE_LINES + 1]

@@ -18,7 +18,7 @@ PRECEDENCE = (ast.Lambda, ast.IfExp, ast.Or, ast.And, ast.Not, ast.Compare, ast.
 class SourcePrinter:
     """A printer for the expressions of one source file.
 
-    `names` maps loop variables to their values and parameters to the caller's argument source. `locations` maps
+    `names` maps loop variables and indices to their values, and parameters to the caller's source. `locations` maps
     parameters and locals to the state locations that they stand for, and `reads` to those that they were computed from.
     Enum members are printed without their class.
 
@@ -58,7 +58,7 @@ class SourcePrinter:
         """Return a copy of the printer that no longer substitutes the given names, because they were rebound."""
         return SourcePrinter(
             self.path,
-            {name: text for name, text in self.names.items() if name not in names},
+            {name: text for name, text in self.names.items() if name.partition(".")[0] not in names},
             {name: location for name, location in self.locations.items() if name not in names},
             {name: paths for name, paths in self.reads.items() if name not in names},
             {name: text for name, text in self.written.items() if name not in names},
@@ -85,6 +85,8 @@ class SourcePrinter:
         if isinstance(node, ast.Name) and node.id in self.names:
             text = self.names[node.id]
             yield node, text if parent is None else parenthesize_operand(text, parent)
+        elif isinstance(parent, ast.Subscript) and isinstance(node, ast.Attribute) and ast.unparse(node) in self.names:
+            yield node, self.names[ast.unparse(node)]
         elif isinstance(node, ast.NamedExpr) and node.target.id in self.names:
             # A value in place of the target would read as `1 := x`.
             yield node, self.format(node.value)

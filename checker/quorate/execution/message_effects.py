@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any, TypeAlias
 
 from quorate.execution.fairness_groups import groups_of_steps
+from quorate.execution.step_replay import after_receipt
 from quorate.language.actions import Action
 from quorate.language.duplicating_networks import is_duplicate_delivery
 from quorate.language.model import Model
@@ -83,12 +84,9 @@ class _StepProbe:
 
     def __init__(self, model: Model, action: Action, step: Transition, before: State) -> None:
         self._model, self._action, self._step = model, action, step
-        self._networks, self._values = _networks(model), dict(before)
+        self._networks = _networks(model)
+        self._values = dict(after_receipt(model, action, step, before))
         received = None if action.message is None else step.arguments[action.arg_names[0]]
-        for name, kind in self._networks.items():
-            if received is not None and received in NetworkValue(kind, before[name]):
-                self._values[name] = kind.consume(before[name], received)
-                break
         # A set network keeps the received message, which stays in every probe.
         self.messages = [item for item in self._in_transit() if item[2] != received]
 

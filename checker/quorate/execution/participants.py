@@ -6,7 +6,7 @@ Models need not declare their participants: `node_roles.py` infers them.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Any
@@ -27,8 +27,13 @@ from quorate.execution.property_read_set import with_property_info
 from quorate.execution.reason import Reason
 from quorate.execution.select_conditions import select_condition
 from quorate.execution.state_accesses import accessed_nodes
+from quorate.execution.step_causes.blocked_steps import blocked_steps
+from quorate.execution.step_causes.branches import facts_text, false_guard, why_no_effect
+from quorate.execution.step_causes.last_step import with_assertion_cause, with_flag_cause
+from quorate.execution.step_replay import StepReplay
 from quorate.execution.tagged_records import tagged_record_variables
 from quorate.host.interrupt import abort_if_overdue
+from quorate.host.optional_step import OptionalStep
 from quorate.host.step_polling import StepBudget
 from quorate.language.display_hints import hidden_variables, title_in_trace
 from quorate.language.duplicating_networks import is_duplicate_delivery
@@ -37,7 +42,16 @@ from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.timers import is_generated_tick
-from quorate.language.types import MapType, NetworkType, NodeType, NodeValue, loss_actions, node_types
+from quorate.language.types import (
+    MapType,
+    NetworkType,
+    NodeType,
+    NodeValue,
+    RecordValue,
+    SetType,
+    loss_actions,
+    node_types,
+)
 
 
 class Participants:
@@ -108,7 +122,8 @@ class Participants:
         if loop is not None or kind == "deadlock":
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
         trace = with_explanation(trace, reason, self._model, run.states)
-        trace = with_divergence_from_base(with_property_info(trace, self._model), self._model)
+        trace = self._with_causes(with_property_info(trace, self._model), run)
+        trace = with_divergence_from_base(trace, self._model)
         return replace(trace, decided_by=tuple(map(self._in_data_form, trace.decided_by)))
 
     def _in_data_form(self, path: StatePath) -> StatePath:
@@ -140,7 +155,10 @@ class Participants:
         with StepBudget():
             read = tuple(map(value_to_data, messages_read(self._model, before, step)))
         actor = "" if data.node or data.failure else self._actors.actor_of(before, step)
-        return replace(data, read=read, actor=actor, bystanders=self._bystanders(before, step, data))
+        data = replace(data, read=read, actor=actor)
+        with _omitted_on_error():
+            return self._with_replayed_facts(before, step, data)
+        return data
 
     def _addressed_key(self, before: State, step: Transition) -> str | None:
         """Return the only key in a message without a recipient, unless the handler changes just other state."""
@@ -156,24 +174,76 @@ class Participants:
         own = [name for name in changed if isinstance(kinds[name], MapType) and kinds[name].parts[0] == keys[0]._type]
         return self._node_name(keys[0]) if own or not changed else None
 
-    def _bystanders(self, before: State, step: Transition, data: StepData) -> tuple[str, ...]:
-        """Return the other nodes among a step's arguments whose state it neither reads nor writes."""
-        nodes = [value for value in step.arguments.values() if isinstance(value, NodeValue)]
-        others = [node for node in nodes if node._type in self._types and self._node_name(node) != data.node]
-        if not others or data.received is not None or data.sent:
-            return ()
-        accessed = accessed_nodes(self._model, before, step)
-        if accessed is None:
-            return ()
-        return tuple(dict.fromkeys(self._node_name(node) for node in others if node not in accessed))
+    def _with_replayed_facts(self, before: State, step: Transition, data: StepData) -> StepData:
+        """Add what only a replay shows: why a message has no effect, or which other nodes a step involves."""
+        assert step.state is not None
+        kinds = self._model._meta.variables
+        changed = [name for name in kinds if before[name] != step.state[name]]
+        if data.received is not None:
+            has_effect = data.sent or data.failure or not all(isinstance(kinds[name], NetworkType) for name in changed)
+            return data if has_effect else replace(data, ignored_because=self._why_ignored(before, step))
+        replay = None if data.sent or len(self.lanes) < 2 else StepReplay.of_step(self._model, before, step)
+        # A step that was taken with its guards or bounds ignored cannot be repeated.
+        if replay is None or replay.error is not None:
+            return data
+        accessed = accessed_nodes(self._model, replay.accesses)
+        for name in changed:
+            # Membership in a set of nodes is state of the member.
+            if isinstance(kinds[name], SetType) and isinstance(kinds[name].parts[0], NodeType):
+                accessed |= set(before[name]) ^ set(step.state[name])
+        named = (value for value in step.arguments.values() if isinstance(value, NodeValue))
+        copied = (access for access in replay.data_accesses() if access[0] in changed)
+        sources = self._other_nodes(accessed_nodes(self._model, copied), data)
+        return replace(
+            data,
+            bystanders=self._other_nodes((node for node in named if node not in accessed), data),
+            copied_from=sources[0] if len(sources) == 1 and data.node else "",
+        )
+
+    def _other_nodes(self, nodes: Iterable[NodeValue], step: StepData) -> tuple[str, ...]:
+        names = (self._node_name(node) for node in nodes if node._type in self._types)
+        return tuple(dict.fromkeys(name for name in names if name != step.node))
+
+    def _why_ignored(self, before: State, step: Transition) -> str:
+        with _omitted_on_error():
+            replay = StepReplay.of_step(self._model, before, step)
+            return "" if replay is None else why_no_effect(replay)
+        return ""
+
+    def _why_rejected(self, state: State, message: RecordValue, handlers: Sequence[str]) -> str:
+        """Return the false guard for a message in `state`, if all its handlers and their arguments agree on one."""
+        with _omitted_on_error():
+            replays = (
+                StepReplay(self._model, action, arguments, before)
+                for action in self._model._meta.actions
+                if action.name in handlers
+                for arguments, before in self._model._interpreter.choices(action, state)
+                if arguments[action.arg_names[0]] == message
+            )
+            guards = {facts_text(false_guard(replay)) for replay in replays}
+            return guards.pop() if len(guards) == 1 else ""
+        return ""
 
     def _unhandled(self, final_states: Sequence[State]) -> Iterator[UnhandledMessage]:
         """Yield the messages that are ignored or rejected in the states in which an execution stays forever."""
         for step in ignored_deliveries(self._model, final_states):
+            assert step.state is not None
             data = self.step_data(step)
-            yield UnhandledMessage(data.received, step.action, data.node)
+            yield UnhandledMessage(data.received, step.action, data.node, condition=self._why_ignored(step.state, step))
         for message, handlers in rejected_messages(self._model, final_states).items():
-            yield UnhandledMessage(value_to_data(message), ", ".join(handlers), is_rejected=True)
+            guard = self._why_rejected(final_states[-1], message, handlers)
+            yield UnhandledMessage(value_to_data(message), ", ".join(handlers), is_rejected=True, condition=guard)
+
+    def _with_causes(self, trace: Trace, run: Execution) -> Trace:
+        """Add what blocks a stuck execution, or the condition behind a flag or an assertion."""
+        with _omitted_on_error():
+            if trace.kind == "deadlock" or (trace.loop is not None and trace.kind not in ("run", "refines")):
+                return replace(trace, blocked=blocked_steps(trace, self._model, run.states))
+            if trace.fault is not None and trace.fault.kind == "assert":
+                return with_assertion_cause(trace, self._model, run, trace.fault)
+            if trace.kind == "invariant" and run.steps and len(trace.reads) == len(trace.decided_by) == 1:
+                return with_flag_cause(trace, self._model, run)
+        return trace
 
     def _node_name(self, value: NodeValue) -> str:
         """Return a node's name, prefixed with its type if the nodes of another type have the same names."""
@@ -197,7 +267,10 @@ class Participants:
         senders = {getattr(message, "src", None) for message in step.sent}
         if received is None and len(senders) == 1 and step.action not in self._process_steps:
             candidates += senders
-        for value in [*candidates, *step.arguments.values()]:
+        # A model may keep its messages in a plain set, and pass one as an argument.
+        records = [value for value in step.arguments.values() if isinstance(value, RecordValue)]
+        recipients = [getattr(record, name, None) for record in records for name in RECIPIENT_FIELDS]
+        for value in [*candidates, *step.arguments.values(), *recipients]:
             if isinstance(value, NodeValue) and value._type in self._types:
                 return self._node_name(value)
         return None
@@ -214,6 +287,10 @@ class Participants:
         return (
             "loss" if name in loss_actions(self._model._meta.variables) else type(self._model).fault_actions.get(name)
         )
+
+
+def _omitted_on_error() -> OptionalStep:
+    return OptionalStep("no cause", lambda _: None)
 
 
 def _types_with_namesakes(kinds: Sequence[NodeType], spell: Callable[[NodeValue], str]) -> list[NodeType]:

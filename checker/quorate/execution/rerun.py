@@ -12,7 +12,7 @@ from quorate.data.errors import LoadError, UsageError, did_you_mean
 from quorate.data.property_kinds import TraceKind, is_ltl, state_count
 from quorate.data.reasons import rerun as reasons
 from quorate.data.reasons.disabled_step import ArgumentsUnavailable, NoSuchMessage, StepBlocked
-from quorate.data.reasons.trace_notes import CtiExcludedBy, describe_note
+from quorate.data.reasons.trace_notes import CtiExcludedBy
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
 from quorate.execution.explain_property import explain_property
@@ -350,7 +350,7 @@ class _Rerunner:
             for other in self.properties.values()
             if other.kind == "invariant" and other != prop and not all(self._holds(run, other, view) for view in before)
         ]
-        excluded = [describe_note(CtiExcludedBy(tuple(others)))] if others else []
+        excluded = [CtiExcludedBy(tuple(others))] if others else []
         reason = explain_property(prop, *views)
         return Still(with_notes(self.trace(run, "induction", prop.name, reason=reason), *excluded))
 
@@ -382,7 +382,7 @@ class _Rerunner:
         loop = self.recorded.loop
         if loop is not None and (action := self._starved_action(run, loop)) is not None:
             return self._not_reproduced(run, reasons.LoopIsUnfair(step_label(self.model, action)))
-        return Still(with_notes(self.trace(run, prop.kind, prop.name, loop=loop), describe_note(violation)))
+        return Still(with_notes(self.trace(run, prop.kind, prop.name, loop=loop), violation))
 
     # -- lassos
 

@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 from quorate.data.errors import ParameterError
 from quorate.data.reasons.inconclusive import ScenarioUnfinished
 from quorate.data.reasons.symmetry import ScenarioMayNameNodes
-from quorate.data.reasons.trace_notes import ScenarioCanContinue, describe_note
+from quorate.data.reasons.trace_notes import ScenarioCanContinue
 from quorate.data.reasons.vacuous import ScenarioStepImpossible
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
@@ -190,7 +190,7 @@ class ScenarioRestriction:
         short = with_property_info(with_explanation(short, reason, model, states[: last + 1]), model)
         if last + 1 == len(full):
             return short
-        return with_notes(short, describe_note(ScenarioCanContinue()))
+        return with_notes(short, ScenarioCanContinue())
 
     def is_incomplete(self, trace: Trace) -> bool:
         """Return True if a trace of the restricted model ends before completing the scenario, which may be impossible

@@ -124,6 +124,8 @@ def _encode_step(step: StepData) -> dict[str, Any]:
         "is_guess": step.is_guess or None,
         "milestones": list(step.milestones) or None,
         "bystanders": list(step.bystanders) or None,
+        "ignored_because": step.ignored_because or None,
+        "copied_from": step.copied_from or None,
     }
     return {
         "action": step.action,

@@ -38,6 +38,7 @@ def _build_entry(diagram: SequenceDiagram, number: int) -> TimelineEntry:
     row = diagram.rows[number]
     incoming = diagram.incoming_arrows.get(number, ())
     senders = [arrow.source for arrow in incoming if arrow.status != "read"][:1]
+    senders += [row.callee] * row.is_pull
     lanes = dict.fromkeys(lane for lane in (*senders, row.lane, *row.partners) if lane is not None)
     messages = [f"{'reads' if arrow.status == 'read' else 'receives'} {arrow.label}" for arrow in incoming]
     for arrow in diagram.arrows:

@@ -117,7 +117,10 @@ def _trace_lines(trace: Trace, view: StateView) -> Iterator[TraceLine]:
         label = f"{number}?" if step.is_guess else str(number)
         # A step with a custom title describes its own effect and needs no placeholder.
         placeholder = NO_CHANGE if step.state == trace.steps[number - 1].state else NO_VISIBLE_CHANGE
-        yield TraceLine(label, format_step(step), values or (() if step.title else (placeholder,)), step.milestones)
+        values = values or (() if step.title else (placeholder,))
+        if step.ignored_because:
+            values += (f"ignored because {printable(step.ignored_because)}",)
+        yield TraceLine(label, format_step(step), values, step.milestones)
     failing = trace.failing()
     if trace.fault is not None and failing is not None and trace.property is None:
         call = format_step(failing)

@@ -16,6 +16,7 @@ from quorate_reports.text.view import StateView
 from quorate_reports.text.wording import (
     VERDICT_MARKS,
     WITNESS_KINDS,
+    describe_blocked_steps,
     first_paragraph,
     format_setup,
     has_false_condition,
@@ -78,9 +79,14 @@ def write_explanation(page: TextPage, trace: Trace) -> None:
         page.blank()
         write_source_excerpt(page, trace.fault.span, indent=DETAIL_INDENT)
         write_fault_values(page, trace.fault.values)
-        return
-    if trace.reasons:
+    if trace.reasons or trace.blocked:
         page.blank()
+    _write_reasons(page, trace)
+    for line in describe_blocked_steps(trace):
+        page.line(line.lstrip(), indent=2 + len(line) - len(line.lstrip()), hang=2)
+
+
+def _write_reasons(page: TextPage, trace: Trace) -> None:
     budget, prefix = MAX_EXPLANATION_CHARS, FALSE_PREFIX if has_false_condition(trace) else ""
     hang = " " * (len(prefix) or 2)
     for reason in trace.reasons:

@@ -165,7 +165,11 @@ def fates(trace):
 def test_messages_at_the_end_of_a_lasso_are_rejected_ignored_or_in_flight():
     calls = ["ask 0", "ask 1", "ask 2"]
     trace = trace_of(asking(), *calls, kind="eventually", loop=3)
-    assert fates(trace) == [("rejected by consider()", None), ("ignored by consider()", None), ("in flight", None)]
+    assert fates(trace) == [
+        ("rejected by consider() because it needs m.term > 0 (it is 0)", None),
+        ("ignored by consider() because m.term != 2 (it is 1)", None),
+        ("in flight", None),
+    ]
     assert trace_from_data(trace_to_data(trace)) == trace
     # An unfair delivery may never happen, and a finite trace says nothing about later steps.
     assert fates(trace_of(asking(fair=None), "ask 1", kind="eventually", loop=1)) == [("in flight", None)]
@@ -176,7 +180,7 @@ def test_delivery_that_only_removes_its_message_is_ignored():
     model = asking(duplicates=False, capacity=2, loss=True)
     calls = ["ask 1", "consider", "ask 2", "consider", "ask 1", "lose_network", "ask 3", "consider"]
     assert fates(trace_of(model, *calls)) == [
-        ("ignored by consider()", 2),
+        ("ignored by consider() because m.term != 2 (it is 1)", 2),
         ("received", 4),
         ("lost", 6),
         ("received", 8),

@@ -92,9 +92,14 @@ def test_records_are_split_into_their_changing_fields():
     history = [{"phase": "IDLE", "round": 0, "id": 7}, {"phase": "BUSY", "round": 1, "id": 7}]
     values = final_values(trace_of({"node": history}, reads=("node",), decided_by=(("node", "s1", "round"),)))
     assert [(value.variable, value.kind, value.is_blamed) for value in values.values()] == [
-        ("node.phase", "enum", False),
-        ("node.round", "number", True),
+        ("phase", "enum", False),
+        ("round", "number", True),
     ]
+
+
+def test_a_field_keeps_its_variable_if_another_value_has_its_name():
+    trace = trace_of({"node": [{"term": 0}, {"term": 1}], "term": [0, 2]})
+    assert set(final_values(trace)) == {"node.term", "term"}
 
 
 def test_a_wide_value_is_drawn_only_if_it_decides_the_verdict():
@@ -215,6 +220,7 @@ def test_milestone_that_repeats_a_drawn_value_is_omitted():
 
 def test_a_call_that_changes_nothing_at_the_callee_is_dashed():
     first, second = (replace(step, arguments={"i": "s1", "j": "s2"}) for step in TRACE.steps[1:])
+    first = replace(first, state=TRACE.steps[0].state)
     second = replace(second, state={**second.state, "term": {"#map": [["s1", 1], ["s2", 1]]}})
     diagram = build_diagram(replace(TRACE, steps=(TRACE.steps[0], first, second)))
     assert [(row.callee, row.is_idle_call) for row in diagram.rows[1:]] == [(1, True), (1, False)]

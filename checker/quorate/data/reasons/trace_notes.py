@@ -2,19 +2,15 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import join_names
+from quorate.data.fairness_notes import FailsUnderAnyFairness, StarvedSteps, SuggestedFairness
 from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import inconclusive
 
 MAX_LISTED_NAMES = 3
-FAIRNESS_NOTE = re.compile(
-    r"^with .* (it would hold|the check would be inconclusive)|^no fairness assumption"
-    r"|(no declared fairness forces a step|of the loop but never taken)$"
-)
 
 
 @dataclass(frozen=True)
@@ -28,28 +24,6 @@ class HoldsBeforeCutoff:
 
 class RunIsStuck(Fieldless):
     """An execution that ends in a state that no step changes."""
-
-
-@dataclass(frozen=True)
-class StarvedSteps:
-    """Steps or actions that a counterexample never takes although they are enabled. `where` says when they are enabled:
-    in the last state, throughout the loop, or in part of it."""
-
-    names: tuple[str, ...]
-    where: Literal["at the end", "always", "again and again"]
-
-
-@dataclass(frozen=True)
-class SuggestedFairness:
-    """Additional fairness that would rule out every counterexample and lead to `verdict`. `changes` pairs each
-    declaration with the actions that need it."""
-
-    changes: tuple[tuple[str, tuple[str, ...]], ...]
-    verdict: Literal["holds", "holds within bounds", "inconclusive"]
-
-
-class FailsUnderAnyFairness(Fieldless):
-    """A property that fails under any fairness assumption on the actions."""
 
 
 @dataclass(frozen=True)
@@ -143,11 +117,6 @@ def describe_note(note: TraceNote) -> str:
             return f"the execution violates the fairness of {action} in {model}"
         case _:
             assert_never(note)
-
-
-def is_about_fairness(text: str) -> bool:
-    """Return True if `text` describes starved steps, or the effect of more fairness."""
-    return FAIRNESS_NOTE.search(text) is not None
 
 
 def _describe_starved(names: tuple[str, ...], where: Literal["at the end", "always", "again and again"]) -> str:

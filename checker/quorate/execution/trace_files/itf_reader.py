@@ -106,6 +106,8 @@ class _ItfReader:
                 is_guess=read_field(meta, "is_guess", bool, optional=True) or False,
                 milestones=read_strings(meta, "milestones"),
                 bystanders=read_strings(meta, "bystanders"),
+                ignored_because=read_field(meta, "ignored_because", str, optional=True) or "",
+                copied_from=read_field(meta, "copied_from", str, optional=True) or "",
             )
         action = read_field(state, ACTION_VAR, str, optional=True)
         picks = read_field(state, PICKS_VAR, dict, optional=True) or {}

@@ -14,6 +14,7 @@ from quorate.data.node_names import collect_labels, restore_labels
 from quorate.data.trace import (
     DETAIL_PREFIX,
     VIOLATED_HEADING,
+    BlockedStep,
     Data,
     Fault,
     Source,
@@ -63,6 +64,7 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         **({"only_in": trace.only_in} if trace.only_in else {}),
         **({"hidden": list(trace.hidden)} if trace.hidden else {}),
         **({"unhandled": [asdict(entry) for entry in trace.unhandled]} if trace.unhandled else {}),
+        **({"blocked": [asdict(entry) for entry in trace.blocked]} if trace.blocked else {}),
         **({"diagram_variables": list(trace.diagram_variables)} if trace.diagram_variables else {}),
         **({"parties": list(trace.parties)} if trace.parties else {}),
         **({"data_nodes": list(trace.data_nodes)} if trace.data_nodes else {}),
@@ -123,6 +125,7 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "only_in": _read_only_in(data),
         "hidden": read_unique_names(data, "hidden"),
         "unhandled": tuple(map(_unhandled_from_data, read_field(data, "unhandled", list, optional=True) or ())),
+        "blocked": tuple(map(_blocked_from_data, read_field(data, "blocked", list, optional=True) or ())),
         "diagram_variables": read_unique_names(data, "diagram_variables"),
         "parties": read_unique_names(data, "parties"),
         "data_nodes": read_unique_names(data, "data_nodes"),
@@ -157,6 +160,8 @@ def _step_to_data(step: StepData) -> dict[str, Any]:
         **({"actor": step.actor} if step.actor else {}),
         **({"milestones": list(step.milestones)} if step.milestones else {}),
         **({"bystanders": list(step.bystanders)} if step.bystanders else {}),
+        **({"ignored_because": step.ignored_because} if step.ignored_because else {}),
+        **({"copied_from": step.copied_from} if step.copied_from else {}),
     }
 
 
@@ -305,6 +310,8 @@ def _step_from_data(data: Any, index: int) -> StepData:
             condition=read_field(data, "condition", str, optional=True) or "",
             bystanders=read_strings(data, "bystanders"),
             title=read_field(data, "title", str, optional=True) or "",
+            ignored_because=read_field(data, "ignored_because", str, optional=True) or "",
+            copied_from=read_field(data, "copied_from", str, optional=True) or "",
         )
     except ValueError as error:
         raise ValueError(f"steps[{index}]: {error}") from None
@@ -318,6 +325,19 @@ def _unhandled_from_data(data: Any) -> UnhandledMessage:
         read_field(data, "handler", str),
         read_field(data, "node", str, optional=True),
         read_field(data, "is_rejected", bool, optional=True) or False,
+        read_field(data, "condition", str, optional=True) or "",
+    )
+
+
+def _blocked_from_data(data: Any) -> BlockedStep:
+    if not isinstance(data, dict) or data.get("cause") not in ("guard", "no effect", "no message"):
+        raise ValueError('"blocked" contains a value that is not an object with a known "cause"')
+    return BlockedStep(
+        read_field(data, "call", str),
+        data["cause"],
+        read_field(data, "condition", str),
+        read_field(data, "after_step", int, optional=True),
+        read_field(data, "counter", str, optional=True) or "",
     )
 
 

@@ -7,13 +7,8 @@ import dataclasses
 from collections.abc import Callable
 from typing import Any
 
-from quorate.data.reasons.trace_notes import (
-    MAX_LISTED_NAMES,
-    RunIsStuck,
-    StarvedSteps,
-    UnrecoverableStates,
-    describe_note,
-)
+from quorate.data.fairness_notes import StarvedSteps
+from quorate.data.reasons.trace_notes import MAX_LISTED_NAMES, RunIsStuck, UnrecoverableStates
 from quorate.data.trace import Trace
 from quorate.execution.conditions import condition_holds, find_condition_fault
 from quorate.execution.explain_property import explain_property
@@ -60,7 +55,7 @@ class LassoReplay:
             )
         reason = explain_property(prop, self.model._interpreter.at(states[-1]))
         trace = self.replay.build_trace("recoverable", prop.name, states, reason=reason)
-        return with_notes(trace, describe_note(UnrecoverableStates(count)))
+        return with_notes(trace, UnrecoverableStates(count))
 
     def lasso_trace(self, prop: Property, lasso: Lasso) -> Trace:
         """Return the trace of a lasso. Its last step returns to the state at index `loop`, unless it stutters."""
@@ -93,7 +88,7 @@ class LassoReplay:
             raise self.replay.mismatch(f"an execution violates {prop.name} in the kernel, but not in Python")
         run = self.replay.replay_path(states[: entry + 1]).extended(*steps)
         trace = self.replay.participants.trace(prop.kind, prop.name, run, loop=loop)
-        return with_notes(trace, describe_note(reason))
+        return with_notes(trace, reason)
 
     def decode_states(self, ids: tuple[int, ...]) -> list[State]:
         return self.replay.restore_versions([self.replay.decode(words) for words in self.search.concrete_path(ids)])

@@ -117,6 +117,11 @@ def call_arrow(x: float, end_x: float, y: float, *, is_idle: bool) -> list[Shape
     return [wire._replace(css="wire idle dashed"), head._replace(css="wire idle")] if is_idle else [wire, head]
 
 
+def pull_arrow(x: float, end_x: float, y: float) -> list[Shape]:
+    """Return the arrow from a node that a step reads, which has a hollow dot, to the node that takes the step."""
+    return [*straight_arrow("call", x, end_x, y), Rect("dot hollow", x - 4, y - 4, 8, 8, 4)]
+
+
 def link(x: float, end_x: float, y: float, *, is_write: bool) -> list[Shape]:
     """Return the line from a step to a variable that it writes, or to another node that takes part in it."""
     end = Rect("written", end_x - 3, y - 3, 6, 6) if is_write else Rect("dot hollow", end_x - 4, y - 4, 8, 8, 4)

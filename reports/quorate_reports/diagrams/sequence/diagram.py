@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from quorate.data.node_names import labeled
+from quorate.data.nouns import name_words
 from quorate.data.trace import RECIPIENT_FIELDS, Data, Fault, StepData, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import (
     actor_key,
@@ -48,6 +50,7 @@ from quorate_reports.text.values import (
 from quorate_reports.text.view import StateView
 from quorate_reports.text.wording import (
     WITNESS_KINDS,
+    describe_blocked_steps,
     first_paragraph,
     format_model_call,
     has_false_condition,
@@ -58,6 +61,9 @@ MAX_NODE_LANES = 8
 """With more nodes and other actors than this, only the nodes that take part in the trace get a lane."""
 STATE_LINE_CHARS = 60
 """A variable whose formatted value is longer than this is split into several lines."""
+
+LINK_WORDS = frozenset({"cut", "heal", "partition", "link", "unlink", "sever", "disconnect", "reconnect", "isolate"})
+"""The words that name a step of the environment. Its effect alone may equal that of a node that records a peer."""
 
 HEAL_KEY = ""
 """The placeholder node name for steps that heal a partition, which run on no node."""
@@ -91,7 +97,7 @@ class _DiagramBuilder:
             rows=tuple(self._build_row(number, step) for number, step in enumerate(self.steps)),
             arrows=tuple(self._build_arrows()),
             outages=tuple(self._find_outages()),
-            reasons=tuple(fault or map(printable, trace.reasons)),
+            reasons=(*fault, *map(printable, trace.reasons), *describe_blocked_steps(trace)),
             is_witness=trace.kind in WITNESS_KINDS,
             is_false=has_false_condition(trace),
             shows_initial_state=trace.kind == "induction" or trace.steps[0].action is not None or len(self.steps) == 1,
@@ -104,7 +110,9 @@ class _DiagramBuilder:
 
     def _build_lanes(self) -> list[Lane]:
         """Return a lane per node and actor, one for the messages of no node, and the variable lanes."""
-        lanes = [Lane(printable(name), name in self.node_lanes) for name in (*self.node_lanes, *self.actor_lanes)]
+        roles = self.lane_state.roles()
+        lanes = [Lane(printable(name), True, roles=roles[name]) for name in self.node_lanes]
+        lanes += [Lane(printable(name), False) for name in self.actor_lanes]
         variables = [Lane(tracked.name, False, tracked) for tracked in self.lane_state.shared]
         if not lanes:
             return [Lane(printable(self.trace.model), False), *variables]
@@ -171,8 +179,13 @@ class _DiagramBuilder:
         others = tuple(partner for partner in dict.fromkeys(partners) if partner is not None and partner != lane)
         if not others and step.node in self.node_lanes and not (_has_messages(step) or step.failure or step.title):
             others = tuple(other for other in self.lane_state.written_lanes(number) if other != lane)
+            if not others and step.copied_from in self.node_lanes and self._pulls(number, step.copied_from):
+                others = (self.node_lanes[step.copied_from],)
         # The nodes in a titled step, such as a database statement, are usually keys rather than callees.
         is_call = len(others) == 1 and step.node in self.node_lanes and not (step.failure or step.title)
+        partner = list(self.node_lanes)[others[0]] if is_call else ""
+        is_call = is_call and not self._changes_link(number, partner)
+        is_pull = is_call and self._pulls(number, partner)
         name = printable(step.full_title or step.action or "?")
         return DiagramRow(
             label=str(number),
@@ -186,7 +199,8 @@ class _DiagramBuilder:
             state=state,
             partners=others,
             callee=others[0] if is_call else None,
-            is_idle_call=is_call and not fails and self._leaves_unchanged(number, others[0]),
+            is_idle_call=is_call and not (fails or is_pull) and self._leaves_unchanged(number, partner),
+            is_pull=is_pull,
             writes=tuple(self._written_lanes(number, self.lanes)),
             failure=step.failure,
             sent=() if lane is None else tuple(format_value(message) for message in step.sent),
@@ -198,11 +212,30 @@ class _DiagramBuilder:
             is_last_write=number in self.lane_state.last_writes and self._row_highlight(number) == "plain",
         )
 
-    def _leaves_unchanged(self, number: int, lane: int) -> bool:
-        """Return True if the node on a lane has state of its own, and step `number` changes none of it."""
-        node = list(self.node_lanes)[lane]
-        before, after = (node_state(step.state, node) for step in self.steps[number - 1 : number + 1])
+    def _node_states(self, number: int, node: str) -> list[list[tuple[str, Data]]]:
+        return [node_state(step.state, node) for step in self.steps[number - 1 : number + 1]]
+
+    def _leaves_unchanged(self, number: int, node: str) -> bool:
+        """Return True if a node has state of its own, and step `number` changes none of it."""
+        before, after = self._node_states(number, node)
         return bool(before) and before == after
+
+    def _pulls(self, number: int, source: str) -> bool:
+        """Return True if step `number` changes the state of its own node, and not that of the node `source`."""
+        before, after = self._node_states(number, self.steps[number].node or "")
+        return before != after and self._leaves_unchanged(number, source)
+
+    def _changes_link(self, number: int, partner: str) -> bool:
+        """Return True if step `number` changes only the relation between its node and `partner`, as a cut link does."""
+        step = self.steps[number]
+        pair = {step.node, partner}
+        changes = self.view.changes_at(number) if number < len(self.trace.steps) else ()
+        named = [pair.intersection(re.findall(r"\w+", change.describe())) for change in changes]
+        if pair not in named or any(len(nodes) == 1 for nodes in named):
+            return False
+        variables = [change.variable for change, nodes in zip(changes, named, strict=True) if nodes]
+        is_mutual = len(variables) == 2 and variables[0] == variables[1] and not self._leaves_unchanged(number, partner)
+        return is_mutual or not LINK_WORDS.isdisjoint(name_words(step.action or ""))
 
     def _full_variable_values(self, number: int) -> Iterator[tuple[str, tuple[LabeledValue, ...]]]:
         """Yield the variables that a row shows in full: all in the first row, later those that the view selects."""
@@ -254,6 +287,7 @@ class _DiagramBuilder:
                 format_value(edge.message),
                 short_fields=label.short_fields,
                 handler="" if response is None else printable(response.handler),
+                condition="" if response is None else printable(response.condition),
                 is_deciding=edge.end is not None and self._is_deciding(edge.end),
                 is_blamed=self._is_blamed(edge),
                 is_rejected=response is not None and response.is_rejected,

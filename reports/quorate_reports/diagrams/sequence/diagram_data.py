@@ -22,6 +22,7 @@ Highlight = Literal["plain", "here", "bad", "good"]
 """The emphasis of a row: none, the current step of an interactive walk, a violation or a witness."""
 
 IDLE_CALL = "call that changes nothing there"
+PULL = "reads another node's state"
 
 
 @dataclass(frozen=True)
@@ -31,6 +32,12 @@ class Lane:
     name: str
     is_node: bool
     variable: TrackedVariable | None = None
+    roles: tuple[str, ...] = ()
+    """The constant values that distinguish the lane's node from the others, such as "learner"."""
+
+    @property
+    def title(self) -> str:
+        return ", ".join((self.name, *self.roles))
 
 
 @dataclass(frozen=True)
@@ -66,6 +73,8 @@ class DiagramRow:
     """The partner that the step calls, if any. A call is an arrow from `lane` to `callee` within the row."""
     is_idle_call: bool = False
     """True if the call changes no state of the `callee`."""
+    is_pull: bool = False
+    """True if the step reads the `callee` and changes its own node. The arrow then points from `callee` to `lane`."""
     milestones: tuple[str, ...] = ()
     is_last_write: bool = False
     """True if the step precedes the highlighted one, and is the last to change a value that decides the verdict."""
@@ -94,6 +103,8 @@ class MessageArrow:
     handler: str = ""
     """The handler that ignores the message or, if `is_rejected`, whose guard is false for it."""
     is_rejected: bool = False
+    condition: str = ""
+    """The false guard or, unless `is_rejected`, the true condition that makes the handler return."""
     is_deciding: bool = False
     """True if a new, violating or repeating step or a last write receives the message. All its fields are shown."""
     is_blamed: bool = False
@@ -101,6 +112,17 @@ class MessageArrow:
 
     @property
     def outcome(self) -> str:
+        """The `fate` of the message, and its `cause`."""
+        return f"{self.fate} {self.cause}".rstrip()
+
+    @property
+    def cause(self) -> str:
+        if not self.fate or not self.condition:
+            return ""
+        return f"because it needs {self.condition}" if self.is_rejected else f"because {self.condition}"
+
+    @property
+    def fate(self) -> str:
         """The fate of an ignored or rejected message, such as "ignored by on_vote()", or "" for any other."""
         if self.status == "in flight" and self.is_rejected:
             return f"never accepted by {self.handler}()"

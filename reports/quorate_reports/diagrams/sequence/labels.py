@@ -36,7 +36,7 @@ OUTLINE_GAP = 3
 def lane_label(lane: Lane, width: float) -> ShapeBlock:
     """Return the header of a lane. That of a variable says so, because a variable takes no steps."""
     if lane.variable is None:
-        return paragraph(lane.name, width, "head")
+        return paragraph(lane.title, width, "head")
     return stack([paragraph("variable", width, "soft kind"), paragraph(lane.name, width, "soft")])
 
 
@@ -64,7 +64,8 @@ def message_label(arrow: MessageArrow, width: float, addressee: str = "") -> Sha
         _badge("", arrow.tag, width, is_blamed=True) if arrow.is_blamed else paragraph(arrow.tag, width, "message"),
         paragraph(f"to {addressee}" if addressee else "", width, "message"),
         paragraph(fields if fields == arrow.fields else f"{fields}, …".removeprefix(", "), width, "soft"),
-        paragraph(arrow.outcome or STATUS_WORDS.get(arrow.status, ""), width, f"fate {arrow.status}"),
+        paragraph(arrow.fate or STATUS_WORDS.get(arrow.status, ""), width, f"fate {arrow.status}"),
+        paragraph(arrow.cause, width),
     ]
     return flow(parts, width, CHAR_PX, 0)
 

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from quorate.data.trace import StatePath, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
+from quorate_reports.diagrams.sequence.lane_roles import constant_roles
 from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_enum
 from quorate_reports.diagrams.sequence.last_writes import last_writes
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
@@ -31,6 +32,7 @@ MAX_VALUE_WIDTH = 40
 MAX_DECIDING_WIDTH = 140
 """The limit for a value that decides the verdict and cannot be split."""
 MAX_EDITED_VARIABLES = 2
+MAX_ROLES = 2
 
 
 class LaneState:
@@ -69,6 +71,7 @@ class LaneState:
             if name not in self._per_node and (party := self._sole_writing_party(tracked)):
                 self._per_node[name] = self._party_groups(replace(tracked, party=party))
         self._on_nodes = self._style_groups(self._select_node_groups())
+        self._shorten_field_labels()
         self.shared = tuple(self._select_shared())
         self._shared_styles = [ValueStyle([tracked], self._nodes) for tracked in self.shared]
         self.last_writes = last_writes(trace)
@@ -94,6 +97,16 @@ class LaneState:
         if is_transition and value.kind in ("number", "text"):
             return replace(value, text=f"{tracked.value_at(row - 1)} → {value.text}")
         return value
+
+    def roles(self) -> dict[str, tuple[str, ...]]:
+        """Return, for each node, the values that never change and distinguish it from the other nodes of its type."""
+        drawn = {tracked.path for tracked, _ in self._on_nodes}
+        roles: dict[str, list[str]] = {node: [] for node in self._nodes}
+        # Without steps, every variable is constant.
+        for variable in self._variables.values() if len(self._trace.steps) > 1 else ():
+            for node, role in constant_roles(variable, self._trace.lanes, drawn):
+                roles.get(node, []).append(role)
+        return {node: tuple(labels[:MAX_ROLES]) for node, labels in roles.items()}
 
     def repeats(self, milestone: str, row: int) -> bool:
         """Return True if a milestone such as `result = 0` only states a value that its row draws on a lane."""
@@ -239,6 +252,19 @@ class LaneState:
             used_shades += style.shade_count if group in colors else 0
             styled += [(tracked, style) for tracked in group]
         return styled
+
+    def _shorten_field_labels(self) -> None:
+        """Label a field of a node's record `term` instead of `nodes.term`, unless that is ambiguous on its lane."""
+
+        def field_label(tracked: TrackedVariable) -> str:
+            return tracked.own_label.removeprefix(f"{printable(tracked.variable)}.")
+
+        uses = Counter((tracked.owner, field_label(tracked) or tracked.name) for tracked, _ in self._on_nodes)
+        ambiguous = {label for (_, label), count in uses.items() if count > 1}
+        self._on_nodes = [
+            (tracked if field_label(tracked) in ambiguous else replace(tracked, own_label=field_label(tracked)), style)
+            for tracked, style in self._on_nodes
+        ]
 
     # -- the lanes of shared variables
 

@@ -68,7 +68,7 @@ class ValueStyle:
         self.kind: ValueKind = "enum" if colors_lane else _kind_of(values, nodes)
         elements = [element for value in values for element in _elements(value)]
         self.cell_fields = _distinguishing_fields(elements)
-        self._nodes = _nodes_like(elements, nodes) if self.kind == "node_set" else []
+        self._nodes = nodes_like(elements, nodes) if self.kind == "node_set" else []
         keys = [self._cell_parts(element)[0] for element in elements] if self.kind == "sequence" else []
         if colors_lane and isinstance(values[0], bool):
             keys = ["False", "True"]
@@ -157,7 +157,7 @@ def _distinguishing_fields(elements: Sequence[Data]) -> list[str]:
     return [*names[:1], *(name for name in names[1:] if any(item[name] != elements[0][name] for item in elements))]
 
 
-def _nodes_like(members: Sequence[str], nodes: Sequence[str]) -> list[str]:
+def nodes_like(members: Sequence[str], nodes: Sequence[str]) -> list[str]:
     """Return the nodes of the same types as `members`. The nodes of a type differ only in their number."""
     prefixes = {member.rstrip(digits) for member in members}
     return [node for node in nodes if node.rstrip(digits) in prefixes]

@@ -25,6 +25,7 @@ from quorate_reports.diagrams.sequence.arrow_routing import (
     label_gap,
     link,
     open_start,
+    pull_arrow,
     straight_arrow,
 )
 from quorate_reports.diagrams.sequence.diagram_data import DiagramRow, MessageArrow, SequenceDiagram
@@ -231,6 +232,9 @@ class _LayoutPass:
                 self.shapes.append(
                     Stroke("cut" if row.failure else "cut global", x - 14, y, f"h{self.lane_xs[other] - x + 28:.0f}")
                 )
+            elif other == row.callee and row.is_pull:
+                start = self.lane_xs[other]
+                self.shapes += pull_arrow(start, x + (REACH if other > lane else -REACH), y)
             elif other == row.callee:
                 end = self.lane_xs[other] + (REACH if other < lane else -REACH)
                 self.shapes += call_arrow(x, end, y, is_idle=row.is_idle_call)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from quorate_reports.diagrams.sequence.arrow_routing import call_arrow, link, straight_arrow
-from quorate_reports.diagrams.sequence.diagram_data import IDLE_CALL, SequenceDiagram
+from quorate_reports.diagrams.sequence.arrow_routing import call_arrow, link, pull_arrow, straight_arrow
+from quorate_reports.diagrams.sequence.diagram_data import IDLE_CALL, PULL, SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import node_dot, shade_class
 from quorate_reports.diagrams.sequence.lane_state import Cell
 from quorate_reports.diagrams.sequence.last_writes import LAST_WRITE
@@ -57,8 +57,10 @@ def _marks(diagram: SequenceDiagram) -> Iterator[tuple[ShapeBlock, str]]:
     """Yield a sample and the meaning of each mark that the diagram uses."""
     rows = diagram.rows
     values = [value for row in rows for values in row.lane_values for value in values]
-    for is_idle in sorted({row.is_idle_call for row in rows if row.callee is not None}):
+    for is_idle in sorted({row.is_idle_call for row in rows if row.callee is not None and not row.is_pull}):
         yield _line(call_arrow(0, SAMPLE_WIDTH, 7, is_idle=is_idle)), IDLE_CALL if is_idle else "call"
+    if any(row.is_pull for row in rows):
+        yield _line(pull_arrow(4, SAMPLE_WIDTH, 7)), PULL
     if any(partner != row.callee for row in rows for partner in row.partners):
         yield _line(link(0, SAMPLE_WIDTH - 4, 7, is_write=False)), "takes part"
     statuses = {arrow.status for arrow in diagram.arrows}

@@ -69,7 +69,7 @@ class _MermaidWriter:
         diagram = self.diagram
         yield "sequenceDiagram"
         for number, lane in enumerate(diagram.lanes):
-            name = lane.name if lane.variable is None else f"variable {lane.name}"
+            name = lane.title if lane.variable is None else f"variable {lane.name}"
             yield f"    participant {self._lane_id(number)} as {escape_mermaid(name) or '#32;'}"
         if any(arrow.source is None for arrow in diagram.arrows):
             yield f"    participant {UNKNOWN_SENDER} as …"
@@ -104,7 +104,8 @@ class _MermaidWriter:
         if row.lane is not None and row.callee is not None:
             arrow, remark = ("-->>", " (changes nothing there)") if row.is_idle_call else ("->>", "")
             label = escape_mermaid(row.short_call + remark)
-            yield f"{self._lane_id(row.lane)}{arrow}{self._lane_id(row.callee)}: {label}"
+            source, target = (row.callee, row.lane) if row.is_pull else (row.lane, row.callee)
+            yield f"{self._lane_id(source)}{arrow}{self._lane_id(target)}: {label}"
         yield from self._value_notes(number)
         if row.is_new:
             yield f"Note over {self._note_lanes(row)}: {NEW_STEP_LABEL}"

@@ -136,7 +136,8 @@ class _MessageMatcher:
         elif send.is_requeued and send.sender == taker:
             status = "kept"
         send.receivers.append(taker)
-        unhandled = UnhandledMessage(step.received, step.action or "", step.node) if status == "ignored" else None
+        response = UnhandledMessage(step.received, step.action or "", step.node, condition=step.ignored_because)
+        unhandled = response if status == "ignored" else None
         self.completed.append(MessageEdge(step.received, send.start, number, status, unhandled))
 
     def _record_read(self, number: int, message: Data) -> None:

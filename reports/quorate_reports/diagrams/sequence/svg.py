@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 
-from quorate.data.trace import VIOLATED_HEADING
+from quorate.data.trace import BLOCKED_HEADING, VIOLATED_HEADING
 from quorate_reports.diagrams.sequence.arrow_routing import LANE_WIDTH
 from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import shade_class
@@ -67,7 +67,9 @@ def _elements(shapes: Iterable[Shape]) -> list[str]:
 
 def _reason_line(line: str, width: float) -> ShapeBlock:
     indent = (len(line) - len(line.lstrip())) * CHAR_PX
-    text = paragraph(line.lstrip(), width - indent, "new bad" if line.startswith(VIOLATED_HEADING) else "")
+    text = paragraph(
+        line.lstrip(), width - indent, "new bad" if line.startswith((VIOLATED_HEADING, BLOCKED_HEADING)) else ""
+    )
     return ShapeBlock(text.width + indent, text.height, tuple(text.at(indent, 0)))
 
 

@@ -95,6 +95,7 @@ class _TextDiagramWriter:
     def _write_legend(self) -> None:
         diagram, statuses = self.diagram, {arrow.status for arrow in self.diagram.arrows}
         entries = {
+            **{f"{lane.name}: {', '.join(lane.roles)}": bool(lane.roles) for lane in diagram.lanes},
             "●: takes part in the step, or is changed by it": any(map(_marked_lanes, diagram.rows)),
             f"┈▷: {IDLE_CALL}": any(row.is_idle_call for row in diagram.rows),
             "═▶: read from the network, not consumed": "read" in statuses,
@@ -174,7 +175,9 @@ class _TextDiagramWriter:
         if row.is_new:
             lines += [(line, BOLD) for line in wrap_spans([(NEW_STEP_LABEL, "plain")], width)]
         if row.fails:
-            lines += [(line, BAD) for reason in self.diagram.reasons for line in wrap_spans([(reason, "plain")], width)]
+            lines += [
+                (line, BAD) for reason in self.diagram.reasons[:1] for line in wrap_spans([(reason, "plain")], width)
+            ]
         for line, style in lines:
             yield [(text, style or SPAN_STYLES[span_style]) for text, span_style in line]
 
@@ -202,7 +205,8 @@ class _TextDiagramWriter:
         for partner in _marked_lanes(row):
             line[self.lane_xs[partner]] = "●"
         if row.lane is not None and row.callee is not None:
-            x, is_rightward = self.lane_xs[row.callee], row.callee > row.lane
+            source, target = (row.callee, row.lane) if row.is_pull else (row.lane, row.callee)
+            x, is_rightward = self.lane_xs[target], target > source
             if row.is_idle_call:
                 self._draw_horizontal(line, self.lane_xs[row.lane], x, "┈")
             line[x - 1 if is_rightward else x + 1] = ("◁▷" if row.is_idle_call else "◀▶")[is_rightward]

@@ -1,0 +1,1 @@
+"""The conditions that block a step, or that decide what it does, from a replay of the step."""
