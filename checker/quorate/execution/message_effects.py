@@ -48,6 +48,11 @@ def messages_read(model: Model, before: State, step: Transition) -> list[RecordV
     return list(dict.fromkeys(item[2] for item in candidates if item in needed or is_spare(item)))
 
 
+def messages_in_transit(model: Model, state: State) -> set[RecordValue]:
+    networks = (NetworkValue(kind, state[name]) for name, kind in _networks(model).items())
+    return {message for network in networks for message in network._in_transit()}
+
+
 def ignored_deliveries(model: Model, states: Sequence[State]) -> list[Transition]:
     """Return one fair delivery for each message that a handler accepts in one of `states` without changing it."""
     ignored = dict[RecordValue, Transition]()

@@ -19,14 +19,14 @@ from quorate.execution.bound_counters import bound_counters
 from quorate.execution.divergence.compare import with_divergence_from_base
 from quorate.execution.explain_violation import with_explanation
 from quorate.execution.loss_steps import is_own_loss_step
-from quorate.execution.message_effects import ignored_deliveries, messages_read, rejected_messages
+from quorate.execution.message_effects import ignored_deliveries, messages_in_transit, messages_read, rejected_messages
 from quorate.execution.native_run import Execution
 from quorate.execution.node_roles import addressed_types, is_data, participant_types
 from quorate.execution.process_replay import replay_processes
 from quorate.execution.property_read_set import with_property_info
 from quorate.execution.reason import Reason
 from quorate.execution.select_conditions import select_condition
-from quorate.execution.state_accesses import accessed_nodes
+from quorate.execution.state_accesses import WriteAccess, accessed_nodes
 from quorate.execution.step_causes.blocked_steps import blocked_steps
 from quorate.execution.step_causes.branches import facts_text, false_guard, why_no_effect
 from quorate.execution.step_causes.last_step import with_assertion_cause, with_flag_cause
@@ -181,7 +181,9 @@ class Participants:
         changed = [name for name in kinds if before[name] != step.state[name]]
         if data.received is not None:
             has_effect = data.sent or data.failure or not all(isinstance(kinds[name], NetworkType) for name in changed)
-            return data if has_effect else replace(data, ignored_because=self._why_ignored(before, step))
+            discarded = messages_in_transit(self._model, before) - messages_in_transit(self._model, step.state)
+            discarded.discard(next(iter(step.arguments.values())))
+            return data if has_effect or discarded else replace(data, ignored_because=self._why_ignored(before, step))
         replay = None if data.sent or len(self.lanes) < 2 else StepReplay.of_step(self._model, before, step)
         # A step that was taken with its guards or bounds ignored cannot be repeated.
         if replay is None or replay.error is not None:
@@ -192,13 +194,25 @@ class Participants:
             if isinstance(kinds[name], SetType) and isinstance(kinds[name].parts[0], NodeType):
                 accessed |= set(before[name]) ^ set(step.state[name])
         named = (value for value in step.arguments.values() if isinstance(value, NodeValue))
-        copied = (access for access in replay.data_accesses() if access[0] in changed)
+        copied = (access for accesses in replay.data_accesses() for access in accesses if access[0] in changed)
         sources = self._other_nodes(accessed_nodes(self._model, copied), data)
         return replace(
             data,
             bystanders=self._other_nodes((node for node in named if node not in accessed), data),
             copied_from=sources[0] if len(sources) == 1 and data.node else "",
+            pushed_to=self._pushed_to(replay, data),
         )
+
+    def _pushed_to(self, replay: StepReplay, step: StepData) -> str:
+        """Return the only other node that a step writes, unless it also takes a value from that node."""
+        written, read = set[NodeValue](), set[NodeValue]()
+        for accesses in replay.data_accesses():
+            targets = accessed_nodes(self._model, (access for access in accesses if isinstance(access, WriteAccess)))
+            written |= targets
+            if not targets or step.node in map(self._node_name, targets):
+                read |= accessed_nodes(self._model, accesses)
+        others = self._other_nodes(written - read, step)
+        return others[0] if len(others) == 1 else ""
 
     def _other_nodes(self, nodes: Iterable[NodeValue], step: StepData) -> tuple[str, ...]:
         names = (self._node_name(node) for node in nodes if node._type in self._types)
@@ -210,13 +224,14 @@ class Participants:
             return "" if replay is None else why_no_effect(replay)
         return ""
 
-    def _why_rejected(self, state: State, message: RecordValue, handlers: Sequence[str]) -> str:
-        """Return the false guard for a message in `state`, if all its handlers and their arguments agree on one."""
+    def _why_rejected(self, states: Sequence[State], message: RecordValue, handlers: Sequence[str]) -> str:
+        """Return the false guard for a message, if all `states`, its handlers and their arguments agree on one."""
         with _omitted_on_error():
             replays = (
                 StepReplay(self._model, action, arguments, before)
                 for action in self._model._meta.actions
                 if action.name in handlers
+                for state in states
                 for arguments, before in self._model._interpreter.choices(action, state)
                 if arguments[action.arg_names[0]] == message
             )
@@ -231,7 +246,7 @@ class Participants:
             data = self.step_data(step)
             yield UnhandledMessage(data.received, step.action, data.node, condition=self._why_ignored(step.state, step))
         for message, handlers in rejected_messages(self._model, final_states).items():
-            guard = self._why_rejected(final_states[-1], message, handlers)
+            guard = self._why_rejected(final_states, message, handlers)
             yield UnhandledMessage(value_to_data(message), ", ".join(handlers), is_rejected=True, condition=guard)
 
     def _with_causes(self, trace: Trace, run: Execution) -> Trace:

@@ -6,7 +6,7 @@ import ast
 import functools
 import io
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import redirect_stdout
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
@@ -38,11 +38,17 @@ class StepReplay:
 
     `visits` lists the statements of the action, and of the helpers that it calls as statements. A helper that computes
     a value is part of the statement that uses the value. Generated code and transactions have no visits.
-    `error` is the exception that ended the step, such as that of a false guard.
+    `error` is the exception that ended the step, such as that of a false guard. A `body` replaces the action's own.
     """
 
     def __init__(
-        self, model: Model, action: Action, arguments: Mapping[str, Any], before: State, stop_at: int | None = None
+        self,
+        model: Model,
+        action: Action,
+        arguments: Mapping[str, Any],
+        before: State,
+        stop_at: int | None = None,
+        body: Callable[..., None] | None = None,
     ) -> None:
         self.model = model
         self.action = action
@@ -55,7 +61,7 @@ class StepReplay:
         self.view = model._interpreter.begin_step(before, arguments)
         # A recording discards the step's writes, which a stopped replay must keep.
         with recording_accesses([self.view] if stop_at is None else []) as self.accesses:
-            self._run()
+            self._run(body)
 
     @classmethod
     def of_step(cls, model: Model, before: State, step: Transition) -> StepReplay | None:
@@ -71,19 +77,19 @@ class StepReplay:
         frame = stopped.visits[index].frame
         return {**frame.f_globals, **frame.f_locals}
 
-    def data_accesses(self) -> Iterator[Access]:
-        """Yield the accesses of the assignments and calls, as opposed to those of guards, tests and loop headers."""
+    def data_accesses(self) -> Iterator[list[Access]]:
+        """Yield the accesses of each assignment or call, as opposed to those of guards, tests and loop headers."""
         ends = [*(visit.access_count for visit in self.visits[1:]), len(self.accesses)]
         for (statement, _, start), end in zip(self.visits, ends, strict=False):
             if isinstance(statement, ast.Assign | ast.AugAssign | ast.Expr) and guard_of(statement) is None:
-                yield from self.accesses[start:end]
+                yield self.accesses[start:end]
 
-    def _run(self) -> None:
+    def _run(self, body: Callable[..., None] | None) -> None:
         previous = sys.gettrace()
         with redirect_stdout(io.StringIO()):
             sys.settrace(self._on_call)
             try:
-                self.model._interpreter.call(self.action, self.view, self.arguments)
+                self.model._interpreter.call(self.action, self.view, self.arguments, body)
             except _ReplayStopped:
                 pass
             except Exception as error:  # noqa: BLE001 - model code may raise anything

@@ -15,6 +15,7 @@ from quorate.execution.expression_values import EvalFailure, show_value, try_eva
 from quorate.execution.fairness_groups import groups_of_steps
 from quorate.execution.ignore_guards import replace_require
 from quorate.execution.lasso_evaluation import loop_states, non_stuttering_steps
+from quorate.execution.message_effects import messages_in_transit
 from quorate.execution.reason import Reason
 from quorate.execution.step_causes.branches import facts_text, false_guard, why_no_effect
 from quorate.execution.step_replay import StepReplay, guard_of
@@ -85,14 +86,18 @@ class _BlockedStepSearch:
         """Return the entry for a handler that has no message to receive in any of the final states."""
         if action.message is None or action.contents:
             return None
-        if any(any(self._model._interpreter.choices(action, state)) for state in self._final_states.values()):
+        names = [str(option.name) for option in action.message.options]
+        # A message may also wait behind the head of a queue.
+        waiting = (
+            message for state in self._final_states.values() for message in messages_in_transit(self._model, state)
+        )
+        if any(message._type.name in names for message in waiting):
             return None
         if process := _process_of(self._model, action):
             labels = show_value(self._states[-1][process])
             if action.name not in re.findall(r"\w+", labels):
                 return None
-        names = " or ".join(str(option.name) for option in action.message.options)
-        return BlockedStep(action.name, "no message", names)
+        return BlockedStep(action.name, "no message", " or ".join(names))
 
     def closest_steps(self, action: Action) -> list[tuple[tuple[int, int], BlockedStep]]:
         """Explain the blocked steps of an action that came closest, each with its distance from being enabled."""
@@ -146,7 +151,8 @@ class _BlockedStepSearch:
             # A value that also falls, or only falls, is usually a resource of the design, such as a semaphore.
             has_run_out = values == sorted(values) and cell.value == cell.kind.hi
             is_spent_budget = path[0] in self._trace.bound_counters and cell.value == cell.kind.lo
-            if (has_run_out or is_spent_budget) and _overflows_without_guard(replay):
+            name = next(field for field in reversed(cell.column) if field)
+            if (has_run_out or is_spent_budget) and _overflows_without_guard(replay, name):
                 return cell_name(cell)
         return ""
 
@@ -197,8 +203,8 @@ def _conjuncts(condition: ast.expr) -> list[ast.expr]:
     return [condition]
 
 
-def _overflows_without_guard(replay: StepReplay) -> bool:
-    """Return True if, without its first false guard, a step meets all others and takes a value out of its range."""
+def _overflows_without_guard(replay: StepReplay, counter: str) -> bool:
+    """Return True if, without its first false guard, a step leaves a range in a statement that names `counter`."""
     skipped: list[object] = []
 
     def skip_once(condition: object) -> None:
@@ -207,13 +213,10 @@ def _overflows_without_guard(replay: StepReplay) -> bool:
         else:
             skipped.append(condition)
 
-    interpreter = replay.model._interpreter
-    view = interpreter.begin_step(replay.before, replay.arguments)
-    try:
-        interpreter.call(replay.action, view, replay.arguments, replace_require(replay.action.body, skip_once))
-    except Exception as error:  # noqa: BLE001 - model code may raise anything
-        return isinstance(error, ModelFault) and error.kind == "range"
-    return False
+    body = replace_require(replay.action.body, skip_once)
+    forced = StepReplay(replay.model, replay.action, replay.arguments, replay.before, body=body)
+    overflows = isinstance(forced.error, ModelFault) and forced.error.kind == "range"
+    return overflows and counter in re.findall(r"\w+", ast.unparse(forced.visits[-1].statement))
 
 
 def _format_call(action: str, arguments: Mapping[str, Any]) -> str:

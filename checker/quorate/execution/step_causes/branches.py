@@ -32,10 +32,13 @@ def why_no_effect(replay: StepReplay) -> str:
         return ""
     index = len(visits) - 1
     match visits[index].statement:
+        case ast.Return() | ast.Pass() | ast.Continue() if index and _may_write(visits[index - 1].statement):
+            # The branch did its work, which happened to change nothing.
+            return ""
         case ast.Return() | ast.Pass() | ast.Continue():
             return facts_text(_enclosing_facts(replay, index)[-1:] or _skipped_branches(replay, index - 1))
-        case ast.While(test):
-            # A process is busy waiting.
+        case ast.While(test, [first, *_]) if first.lineno > test.lineno:
+            # A process is busy waiting. A loop on one line has only one visit, even if it ends.
             return facts_text(_facts(replay, index, test, True))
     return facts_text(_skipped_branches(replay, index))
 
@@ -58,8 +61,10 @@ def why_assigned(replay: StepReplay, name: str, value: bool) -> list[Reason]:
     if len(writes) != 1:
         return []
     match replay.visits[writes[0]].statement:
-        case ast.Assign(_, ast.Constant() | ast.Tuple()):
+        case ast.Assign(_, source) if all(isinstance(part, ast.Constant) for part in getattr(source, "elts", [source])):
             return _controlling_facts(replay, writes[0])
+        case ast.Assign([ast.Tuple() | ast.List(), *_]):
+            return []
         case ast.Assign(_, source) | ast.AugAssign(_, ast.BitOr() | ast.BitAnd(), source):
             return _facts(replay, writes[0], source, value)
     return []
@@ -82,7 +87,10 @@ def facts_text(facts: list[Reason]) -> str:
     text = " and ".join(f"({line})" if " or " in line and len(lines) > 1 else line for line in lines)
     if re.search(r"\bself\._", text):
         return ""
-    text = re.sub(r"(?<![\w.])self\.| \(it is True\)", "", text)
+    # In `term > self.term`, only the prefix distinguishes the variable from the local.
+    bare_names = re.findall(r"(?<![\w.])\w+(?![\w=])", text)
+    text = re.sub(r"(?<![\w.])self\.(\w+)", lambda match: match[0 if match[1] in bare_names else 1], text)
+    text = text.replace(" (it is True)", "")
     return text if len(text) <= MAX_CONDITION_CHARS else f"{text[:MAX_CONDITION_CHARS]}…"
 
 
@@ -111,6 +119,11 @@ def _skipped_branches(replay: StepReplay, last: int) -> list[Reason]:
     return facts
 
 
+def _may_write(statement: ast.stmt) -> bool:
+    is_call = isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Call)
+    return bool(_assigned_attributes(statement)) or (is_call and guard_of(statement) is None)
+
+
 def _only_exits(branch: ast.If) -> bool:
     return isinstance(branch.body[0], ast.Return)
 
@@ -125,6 +138,9 @@ def _controlling_facts(replay: StepReplay, index: int) -> list[Reason]:
             return _facts(replay, earlier, guard, True)
         if isinstance(statement, ast.If) and frame is replay.visits[index].frame and _only_exits(statement):
             return _facts(replay, earlier, statement.test, False)
+        if isinstance(statement, ast.If | ast.For | ast.While | ast.Match | ast.Try):
+            # This statement, rather than an earlier guard, may have decided.
+            break
     return []
 
 
@@ -155,6 +171,9 @@ def _facts(
     replay: StepReplay, index: int, condition: ast.expr, outcome: bool, *, as_written: bool = False
 ) -> list[Reason]:
     """Explain a visit's condition as a true statement, unless `as_written`. Return [] if its value is not `outcome`."""
+    # A `finally` block changes the values after the replay has stopped.
+    if any(getattr(visit.statement, "finalbody", None) for visit in replay.visits[:index]):
+        return []
     env = replay.scope_at(index)
     if _truth(condition, env) is not outcome:
         return []
