@@ -336,7 +336,7 @@ def test_flag_or_assertion_is_explained_by_its_condition(style, tmp_path):
 
 def test_value_that_the_failing_step_has_changed_is_not_marked():
     trace = counterexample(Replicas(style=2))
-    assert (trace.summary, trace.decided_by) == ("value < store[s3] (0 < 1)", ())
+    assert (trace.summary, trace.decided_by) == ("the assertion fails because value < store[s3] (0 < 1)", ())
 
 
 def test_copy_points_to_the_node_that_changes_and_a_cut_link_is_no_call():

@@ -1,5 +1,7 @@
 """A counterexample names no cause, and draws no arrow, that would mislead."""
 
+import gc
+
 import pytest
 
 from quorate import (
@@ -19,7 +21,9 @@ from quorate import (
     receive,
     require,
 )
+from quorate.execution.step_replay import StepReplay
 from quorate.execution.trace_files.load_trace import read_trace
+from quorate.language.model import iter_initial_states
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 
 
@@ -230,8 +234,12 @@ class Gossip(Model):
             self.known[b] |= self.known[a]
         elif self.style == 2:
             self.known[b].add(0)
-        else:
+        elif self.style == 3:
             self.known[a] = self.known[b] = self.known[a] | self.known[b] | {0}
+        elif self.style == 4:
+            self.rounds[a] = len(self.known[b])
+        elif not self.known[b]:
+            self.known[b] = self.known[a]
         self.rounds[a] = 1
 
     @invariant
@@ -239,10 +247,31 @@ class Gossip(Model):
         return all(self.rounds[s] == 0 for s in self.Server)
 
 
-@pytest.mark.parametrize(("style", "is_pull"), [(0, False), (1, False), (2, False), (3, True)])
-def test_push_of_a_known_value_is_not_drawn_as_a_pull(style, is_pull, tmp_path):
+@pytest.mark.parametrize(("style", "is_pull"), [(0, False), (1, False), (2, False), (3, True), (4, True), (5, False)])
+def test_push_that_is_redundant_or_refused_is_not_drawn_as_a_pull(style, is_pull, tmp_path):
     trace = counterexample(Gossip(style=style))
     for name in ("trace.json", "trace.itf.json"):
         trace.save(tmp_path / name)
         row = build_diagram(read_trace(tmp_path / name)).rows[-1]
         assert (row.is_pull, row.is_idle_call) == (is_pull, not is_pull)
+
+
+def test_garbage_collection_is_no_part_of_a_replayed_step():
+    def on_collection(phase, info):
+        phases.append(phase)
+
+    model = Gossip()
+    [action] = model._meta.actions
+    choices = model._interpreter.choices(action, next(iter_initial_states(model)))
+    arguments, before = next(choice for choice in choices if len(set(choice[0].values())) == 2)
+    phases = []
+    thresholds = gc.get_threshold()
+    gc.callbacks.append(on_collection)
+    gc.set_threshold(1)
+    try:
+        replay = StepReplay(model, action, arguments, before)
+    finally:
+        gc.set_threshold(*thresholds)
+        gc.callbacks.remove(on_collection)
+    assert phases
+    assert {visit.frame.f_code.co_name for visit in replay.visits} == {"gossip"}

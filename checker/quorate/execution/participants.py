@@ -193,26 +193,26 @@ class Participants:
             # Membership in a set of nodes is state of the member.
             if isinstance(kinds[name], SetType) and isinstance(kinds[name].parts[0], NodeType):
                 accessed |= set(before[name]) ^ set(step.state[name])
-        named = (value for value in step.arguments.values() if isinstance(value, NodeValue))
-        copied = (access for accesses in replay.data_accesses() for access in accesses if access[0] in changed)
-        sources = self._other_nodes(accessed_nodes(self._model, copied), data)
+        named = [value for value in step.arguments.values() if isinstance(value, NodeValue)]
+        sources = self._other_nodes(self._copied_nodes(replay, data, changed, named), data)
         return replace(
             data,
             bystanders=self._other_nodes((node for node in named if node not in accessed), data),
             copied_from=sources[0] if len(sources) == 1 and data.node else "",
-            pushed_to=self._pushed_to(replay, data),
         )
 
-    def _pushed_to(self, replay: StepReplay, step: StepData) -> str:
-        """Return the only other node that a step writes, unless it also takes a value from that node."""
-        written, read = set[NodeValue](), set[NodeValue]()
+    def _copied_nodes(
+        self, replay: StepReplay, step: StepData, changed: Sequence[str], named: Sequence[NodeValue]
+    ) -> Iterator[NodeValue]:
+        """Yield the nodes from which a step may take a value for its own node, rather than only test one."""
         for accesses in replay.data_accesses():
             targets = accessed_nodes(self._model, (access for access in accesses if isinstance(access, WriteAccess)))
-            written |= targets
-            if not targets or step.node in map(self._node_name, targets):
-                read |= accessed_nodes(self._model, accesses)
-        others = self._other_nodes(written - read, step)
-        return others[0] if len(others) == 1 else ""
+            writes_own = step.node in map(self._node_name, targets)
+            if writes_own:
+                yield from accessed_nodes(self._model, accesses).intersection(named)
+            # The value may pass through a local, or go to a variable that belongs to no node.
+            if writes_own or not targets:
+                yield from accessed_nodes(self._model, (access for access in accesses if access[0] in changed))
 
     def _other_nodes(self, nodes: Iterable[NodeValue], step: StepData) -> tuple[str, ...]:
         names = (self._node_name(node) for node in nodes if node._type in self._types)

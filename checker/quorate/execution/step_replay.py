@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import functools
+import gc
 import io
 import sys
 from collections.abc import Callable, Iterator, Mapping
@@ -86,6 +87,9 @@ class StepReplay:
 
     def _run(self, body: Callable[..., None] | None) -> None:
         previous = sys.gettrace()
+        # The callbacks and finalizers of a garbage collection would be recorded as statements of the step.
+        was_collecting = gc.isenabled()
+        gc.disable()
         with redirect_stdout(io.StringIO()):
             sys.settrace(self._on_call)
             try:
@@ -96,6 +100,8 @@ class StepReplay:
                 self.error = error
             finally:
                 sys.settrace(previous)
+                if was_collecting:
+                    gc.enable()
 
     def _on_call(self, frame: FrameType, event: str, argument: Any) -> Any:
         # The source of a transaction does not evaluate to what its isolation level lets it read.

@@ -126,7 +126,6 @@ def _encode_step(step: StepData) -> dict[str, Any]:
         "bystanders": list(step.bystanders) or None,
         "ignored_because": step.ignored_because or None,
         "copied_from": step.copied_from or None,
-        "pushed_to": step.pushed_to or None,
     }
     return {
         "action": step.action,

@@ -59,7 +59,8 @@ def with_assertion_cause(trace: Trace, model: Model, run: Execution, fault: Faul
         *_, current = cells_along(variable_cell(path[0], kind, kind.check(getattr(view, path[0]))), path)
         if current.value == _cell(model, run, path, len(run.steps)).value:
             cells.append(path)
-    return _with_lines(replace(trace, reasons=(f"{VIOLATED_HEADING}:",), summary=text), model, run, text, cells)
+    cause = f"the assertion fails because {text}"
+    return _with_lines(replace(trace, reasons=(f"{VIOLATED_HEADING}:",), summary=cause), model, run, cause, cells)
 
 
 def _cells_read(model: Model, run: Execution, facts: list[Reason]) -> list[StatePath]:

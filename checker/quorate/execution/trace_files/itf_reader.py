@@ -108,7 +108,6 @@ class _ItfReader:
                 bystanders=read_strings(meta, "bystanders"),
                 ignored_because=read_field(meta, "ignored_because", str, optional=True) or "",
                 copied_from=read_field(meta, "copied_from", str, optional=True) or "",
-                pushed_to=read_field(meta, "pushed_to", str, optional=True) or "",
             )
         action = read_field(state, ACTION_VAR, str, optional=True)
         picks = read_field(state, PICKS_VAR, dict, optional=True) or {}

@@ -162,7 +162,6 @@ def _step_to_data(step: StepData) -> dict[str, Any]:
         **({"bystanders": list(step.bystanders)} if step.bystanders else {}),
         **({"ignored_because": step.ignored_because} if step.ignored_because else {}),
         **({"copied_from": step.copied_from} if step.copied_from else {}),
-        **({"pushed_to": step.pushed_to} if step.pushed_to else {}),
     }
 
 
@@ -313,7 +312,6 @@ def _step_from_data(data: Any, index: int) -> StepData:
             title=read_field(data, "title", str, optional=True) or "",
             ignored_because=read_field(data, "ignored_because", str, optional=True) or "",
             copied_from=read_field(data, "copied_from", str, optional=True) or "",
-            pushed_to=read_field(data, "pushed_to", str, optional=True) or "",
         )
     except ValueError as error:
         raise ValueError(f"steps[{index}]: {error}") from None

@@ -221,9 +221,9 @@ class _DiagramBuilder:
         return bool(before) and before == after
 
     def _pulls(self, number: int, source: str) -> bool:
-        """Return True if step `number` changes the state of its own node, and writes none of the node `source`."""
+        """Return True if step `number` copies from the node `source`, and changes only its own node."""
         before, after = self._node_states(number, self.steps[number].node or "")
-        return before != after and self._leaves_unchanged(number, source) and source != self.steps[number].pushed_to
+        return before != after and self._leaves_unchanged(number, source) and source == self.steps[number].copied_from
 
     def _changes_link(self, number: int, partner: str) -> bool:
         """Return True if step `number` changes only the relation between its node and `partner`, as a cut link does."""
