@@ -33,7 +33,7 @@ MAX_CHOICES = 100
 """The number of an action's argument choices that are tried in each of those states."""
 
 
-class _Candidate(NamedTuple):
+class _BlockedChoice(NamedTuple):
     """A blocked step in state `number`. `passed` counts the conditions that it met, and `missing` those that it fails
     in the statement that stops it."""
 
@@ -112,7 +112,7 @@ class _BlockedStepSearch:
                 steps.setdefault(step.condition, (candidate.distance, step))
         return list(steps.values())[:MAX_STEPS_PER_ACTION]
 
-    def _candidates(self, action: Action) -> Iterator[_Candidate]:
+    def _candidates(self, action: Action) -> Iterator[_BlockedChoice]:
         model = self._model
         for number, state in islice(self._final_states.items(), MAX_LOOP_STATES):
             for arguments, before in islice(model._interpreter.choices(action, state), MAX_CHOICES):
@@ -125,7 +125,7 @@ class _BlockedStepSearch:
                 if (candidate := _measure(StepReplay(model, action, arguments, before), number)) is not None:
                     yield candidate
 
-    def _explain(self, candidate: _Candidate) -> BlockedStep | None:
+    def _explain(self, candidate: _BlockedChoice) -> BlockedStep | None:
         replay = candidate.replay
         call = _format_call(replay.action.name, replay.arguments)
         number = candidate.number if len(self._final_states) > 1 else None
@@ -157,7 +157,7 @@ class _BlockedStepSearch:
         return ""
 
 
-def _measure(replay: StepReplay, number: int) -> _Candidate | None:
+def _measure(replay: StepReplay, number: int) -> _BlockedChoice | None:
     """Count the conditions that a step meets and fails. Return None if its arguments alone rule it out, as for
     `require(a != b)`, or if no statement of the user's stops it."""
     if not replay.visits or not isinstance(replay.error, StepDisabled | None):
@@ -169,7 +169,7 @@ def _measure(replay: StepReplay, number: int) -> _Candidate | None:
     passed += replay.action.message is not None or bool(_process_of(replay.model, replay.action))
     guard = guard_of(last)
     if replay.error is None or guard is None:
-        return _Candidate(replay, number, passed + (replay.error is None), 1)
+        return _BlockedChoice(replay, number, passed + (replay.error is None), 1)
     env = replay.scope_at(len(earlier))
     missing = 0
     for conjunct in _conjuncts(guard):
@@ -183,7 +183,7 @@ def _measure(replay: StepReplay, number: int) -> _Candidate | None:
             passed += bool(value)
         elif not value:
             return None
-    return _Candidate(replay, number, passed, missing) if missing else None
+    return _BlockedChoice(replay, number, passed, missing) if missing else None
 
 
 def _process_of(model: Model, action: Action) -> str:
