@@ -207,7 +207,7 @@ class Participants:
         """Yield the nodes from which a step may take a value for its own node, rather than only test one."""
         for accesses in replay.data_accesses():
             targets = accessed_nodes(self._model, (access for access in accesses if isinstance(access, WriteAccess)))
-            writes_own = step.node in map(self._node_name, targets)
+            writes_own = any(self._node_name(node) == step.node for node in targets)
             if writes_own:
                 yield from accessed_nodes(self._model, accesses).intersection(named)
             # The value may pass through a local, or go to a variable that belongs to no node.
