@@ -93,7 +93,7 @@ def each_distinct_message(b: LLVMBuilder, bag: PackedRef, option: int) -> Iterat
         previous = b.variable(I64, i64(0))
         for position, is_match in enumerate(match_slot_types(b, bag, option)):
             matches = b.or_(matches, b.shl(b.zext(is_match, I64), i64(position)))
-        with _each_set_bit(b, matches) as index:
+        with each_set_bit(b, matches) as index:
             entry = access.load(b, access.cell_ref(b, bag, index))
             with b.if_(b.icmp_unsigned("!=", entry, previous.get())):
                 previous.set(entry)
@@ -143,7 +143,7 @@ def _each_bitset_element(b: LLVMBuilder, ref: PackedRef, option: int | None, *, 
     if is_narrow(kind):
         code = access.load_bits(b, ref.address, ref.shift, width(kind))
         bits = b.and_(b.lshr(code, i64(first)) if first else code, i64((1 << count) - 1))
-        with _each_set_bit(b, bits) as index:
+        with each_set_bit(b, bits) as index:
             yield ranking.unrank(b, element, index, use_tables=use_tables)
         return
     masks = word_masks(first, count)
@@ -152,7 +152,7 @@ def _each_bitset_element(b: LLVMBuilder, ref: PackedRef, option: int | None, *, 
     with b.for_range(low, high + 1) as word:
         mask = b.select(b.icmp_unsigned("==", word, i64(high)), i64(masks[high]), i64(-1))
         mask = b.select(b.icmp_unsigned("==", word, i64(low)), i64(masks[low]), mask)
-        with _each_set_bit(b, b.and_(b.load_at(ref.address, word), mask)) as index:
+        with each_set_bit(b, b.and_(b.load_at(ref.address, word), mask)) as index:
             yield element_at_bit(b, element, b.add(b.mul(word, i64(WORD)), index), first, use_tables=use_tables)
 
 
@@ -163,15 +163,15 @@ def element_at_bit(b: LLVMBuilder, element: Type, index: Value, first: int, *, u
 def bitset_word_loops(b: LLVMBuilder, kind: Type, value: Value) -> Iterator[AbstractContextManager[Value]]:
     """Yield one loop per word of a bitset. Each loop visits the indices of that word's set bits."""
     if is_narrow(kind):
-        yield _each_set_bit(b, value)
+        yield each_set_bit(b, value)
         return
     for word in each_word(b, word_count(kind)):
         first = word * WORD if isinstance(word, int) else b.mul(word, i64(WORD))
-        yield _each_set_bit(b, b.load_at(value, word), first)
+        yield each_set_bit(b, b.load_at(value, word), first)
 
 
 @contextmanager
-def _each_set_bit(b: LLVMBuilder, bits: Value, first: int | Value = 0) -> Iterator[Value]:
+def each_set_bit(b: LLVMBuilder, bits: Value, first: int | Value = 0) -> Iterator[Value]:
     """Emit a loop over the set bits of a word, lowest first, yielding each bit's index plus `first`."""
     remaining = b.variable(I64, bits)
     with b.while_(lambda: b.icmp_unsigned("!=", remaining.get(), i64(0))):
