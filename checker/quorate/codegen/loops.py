@@ -6,8 +6,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from quorate.codegen.context import EmitContext
+from quorate.codegen.guard_hoisting import conjuncts
 from quorate.codegen.llvm.module import Value
+from quorate.codegen.packing import access
 from quorate.compiler import ir
+from quorate.language.types import SetType, UnionType
 
 
 @contextmanager
@@ -33,13 +36,30 @@ def each_value(ctx: EmitContext, domain: ir.Domain, *, unroll: bool = False) -> 
 
 
 @contextmanager
+def _each_candidate(ctx: EmitContext, loop: ir.Loop) -> Iterator[Value]:
+    """Emit a loop over a comprehension's domain. If its first test is `isinstance`, as in `for m in self.msgs if
+    isinstance(m, Promise)`, visit only the bits of that message type. The others would fail the test."""
+    first_test = conjuncts(loop.conditions[0])[0] if loop.conditions and not loop.lets else None
+    match loop.domain, first_test:
+        case (
+            ir.Elements(UnionType() as union, container, None),
+            ir.Operate(_, "eq", (ir.Operate(_, "tag", (ir.Local(_, slot),)), ir.Const(_, int(tag)))),
+        ) if slot == loop.slot and container.type == SetType(union) and ctx.outermost_loop is None:
+            with ctx.each_element(ctx.emit_ref(container), tag) as message:
+                yield access.wrap_message(ctx.b, union, union.options[tag], message)
+        case _:
+            with each_value(ctx, loop.domain) as value:
+                yield value
+
+
+@contextmanager
 def nested_loops(ctx: EmitContext, loops: tuple[ir.Loop, ...]) -> Iterator[None]:
     """Emit the nested loops of a comprehension, including their bindings and filter conditions."""
     if not loops:
         yield
         return
     loop = loops[0]
-    with each_value(ctx, loop.domain) as value, ctx.b.region("next") as skip:
+    with _each_candidate(ctx, loop) as value, ctx.b.region("next") as skip:
         ctx.assign_local(loop.slot, value)
         for let in loop.lets:
             ctx.assign_local(let.slot, ctx.emit(let.value))

@@ -11,8 +11,8 @@ from quorate.codegen.packing.layout import TypeTooWide, is_narrow
 from quorate.host.digest import digest
 from quorate.language.types import MapType, OptionType, RecordType, SeqType, Type, UnionType
 
-MAX_UNRANK_TABLE_SIZE = 1024
-"""The largest record type, by number of values, for which `unrank` builds a lookup table."""
+MAX_UNRANK_TABLE_SIZE = 1 << 14
+"""The most values for which `unrank` builds a lookup table. A search reads few of them, but all are filled."""
 
 
 def rank(b: LLVMBuilder, kind: Type, value: Value) -> Value:
@@ -74,8 +74,8 @@ def _rank_cells(b: LLVMBuilder, ref: PackedRef, element: Type, count: Value) -> 
 
 
 def unrank(b: LLVMBuilder, kind: Type, rank: Value, *, use_tables: bool = False) -> Value:
-    """Emit the value that has the given rank; the inverse of `rank`. With `use_tables`, a small record is read from
-    a lookup table, so the module must run its table initializers."""
+    """Emit the value that has the given rank; the inverse of `rank`. With `use_tables`, a small record or message
+    is read from a lookup table, so the module must run its table initializers."""
     if not use_tables or not _needs_unrank_table(kind):
         return _compute_unrank(b, kind, rank, use_tables=use_tables)
     name = "codes_" + digest(repr(kind))[:20]
@@ -87,9 +87,13 @@ def unrank(b: LLVMBuilder, kind: Type, rank: Value, *, use_tables: bool = False)
 
 
 def _needs_unrank_table(kind: Type) -> bool:
-    """Return True for a small record type whose unranking needs division, so that a table lookup is faster."""
-    if not isinstance(kind, RecordType) or not is_narrow(kind) or not 0 < kind.cardinality <= MAX_UNRANK_TABLE_SIZE:
+    """Return True for a small type whose unranking needs division or several candidates, so that a table is faster."""
+    if not isinstance(kind, RecordType | UnionType) or not is_narrow(kind):
         return False
+    if not 0 < kind.cardinality <= MAX_UNRANK_TABLE_SIZE:
+        return False
+    if isinstance(kind, UnionType):
+        return True
     later_fields = list(kind.fields.values())[1:]
     return any(field.cardinality & (field.cardinality - 1) for field in later_fields)
 

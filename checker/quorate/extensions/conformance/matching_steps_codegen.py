@@ -41,6 +41,8 @@ PackedStep: TypeAlias = tuple[bytes, bytes]
 class MatchingStepEmitter(ActionEmitter):
     """An emitter of the function `follow_K(job)`, which finds the steps of action K that match an observed event."""
 
+    builds_in_buffer = False
+
     def __init__(self, module: Module, system: ir.System, layout: StateLayout, number: int) -> None:
         super().__init__(module, system, layout, system.actions[number], number, CoveragePlan(0, ()), name="follow")
         self.arg_layout = state_layout(argument_types(self.action))
