@@ -72,7 +72,7 @@ class StateSource(Protocol):
     @property
     def states_address(self) -> int: ...
     def address(self, state_id: int) -> int: ...
-    def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int, recent: int) -> int: ...
+    def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int | None, recent: int) -> int: ...
 
 
 class SuccessorBatch:
@@ -103,13 +103,27 @@ class SuccessorBatch:
     def memory_bytes(self) -> int:
         return ctypes.sizeof(self.buffer) + ctypes.sizeof(self.origins) + ctypes.sizeof(self.hashes)
 
+    @property
+    def stride(self) -> int:
+        """The words that each successor takes in the buffer, once the batch is filtered."""
+        return self.words
+
     def filter_duplicates(self, store: StateSource, count: int, canonicalizer: Canonicalizer | None = None) -> None:
-        """Drop recently seen states among the first `count`. With symmetry, canonicalize and filter again."""
+        """Drop recently seen states among the first `count`, which are canonicalized first under symmetry reduction."""
         buffer, origins, hashes = self.addresses
-        self.count = store.filter_duplicates(buffer, origins, count, hashes, self.recent[0].address)
-        if canonicalizer is not None:
-            canonicalizer.canonicalize(buffer, self.count)
-            self.count = store.filter_duplicates(buffer, origins, self.count, hashes, self.recent[1].address)
+        count = self.canonicalize(store, count, canonicalizer)
+        recent = self.recent[0 if canonicalizer is None else 1]
+        self.count = store.filter_duplicates(buffer, origins, count, hashes, recent.address)
+
+    def canonicalize(self, store: StateSource, count: int, canonicalizer: Canonicalizer | None) -> int:
+        """Replace the first `count` states with their representatives, if any, and return how many remain. Duplicates
+        are dropped beforehand, because that is cheaper."""
+        if canonicalizer is None:
+            return count
+        buffer, origins, _ = self.addresses
+        count = store.filter_duplicates(buffer, origins, count, None, self.recent[0].address)
+        canonicalizer.canonicalize(buffer, count)
+        return count
 
     @property
     def expanded_count(self) -> int:
@@ -163,6 +177,9 @@ class ExpanderThread:
     def entry_point(self) -> Callable[[int], int]:
         return self.kernel.expand_all if self.canonicalizer is None else self.kernel.expand_canonical
 
+    def load_block(self, first: int, end: int) -> None:
+        """Make the states of a block readable through `Job.STORE`. Those of an array always are."""
+
     def filter_batch(self, batch: SuccessorBatch, count: int) -> None:
         """Prepare the first `count` successors of a batch for the search."""
         batch.filter_duplicates(self.store, count, self.canonicalizer)
@@ -179,6 +196,7 @@ class ExpanderThread:
         job, address = self.job, ctypes.addressof(self.job)
         for begin in range(first, end, self.block_size):
             stop = min(end, begin + self.block_size)
+            self.load_block(begin, stop)
             # `ctypes.memset` would release the GIL.
             memoryview(self.live).cast("B")[: stop - begin] = bytes(stop - begin)
             job[Job.BLOCK], job[Job.STOP_REASON] = begin, ExpansionStop.NONE
@@ -212,4 +230,6 @@ class ExpanderThread:
         batch.ends_block = not has_more or batch.finding != ExpansionStop.NONE
         size = batch.end - batch.first if batch.ends_block else 0
         batch.live = ctypes.string_at(self.live, size) if size else b""
-        batch.orbit_sizes = None if self.canonicalizer is None else self.orbit_sizes[:size]
+        batch.orbit_sizes = (
+            None if self.canonicalizer is None else memoryview(self.orbit_sizes).cast("B").cast("Q")[:size].tolist()
+        )

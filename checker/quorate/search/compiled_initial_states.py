@@ -114,5 +114,5 @@ class _SingleStateSource:
     def address(self, state_id: int) -> int:
         return self.states_address
 
-    def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int, recent: int) -> int:
+    def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int | None, recent: int) -> int:
         return count

@@ -74,11 +74,17 @@ class Expander:
         snapshots = [worker.counters.unpack(worker.consumed_counters) for worker in (self.main, *self.workers)]
         return combine_counters(*snapshots)
 
+    def restore_counters(self, counters: list[list[int]]) -> None:
+        """Continue from the `total_counters` of another expander. Call this before the first level."""
+        for array, values in zip(self.main.counters.arrays, counters, strict=True):
+            array[:] = values
+        self.main.consumed_counters = self.main.counters.snapshot()
+
     def successors(self, state: tuple[int, ...]) -> Iterator[tuple[int, tuple[int, ...]]]:
         """Yield (action index, successor) for the non-stuttering steps from any state, without counting them. The last
         one may violate a step invariant."""
         if self.replayer is None:
-            self.replayer = ExpanderThread(self.kernel, self.store, 1, None)
+            self.replayer = ExpanderThread(self.kernel, self.main.store, 1, None)
         replayer = self.replayer
         replayer.clear_duplicate_filters()
         words = (ctypes.c_uint64 * len(state))(*state)

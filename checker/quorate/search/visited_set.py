@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ctypes
 import functools
+from array import array
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Self
@@ -49,6 +50,8 @@ class VisitedSet:
         """
         self.words = words
         self._filter = code.function("filter_duplicates", _I64, FILTER_ARGTYPES)
+        self.hash_states = code.function("hash_states", None, [_ADDRESS, _I64, _ADDRESS])
+        """A function of (states, count, hashes) that writes the u32 hashes that `insert` needs."""
         self._insert = code.function("insert", _I64, _INSERT_ARGTYPES)
         self._rehash = code.function("rehash", None, [_ADDRESS, _I64, _I64, _ADDRESS, _I64])
         self._lookup = code.function("lookup", _I64, [_ADDRESS, _ADDRESS, _I64, _ADDRESS])
@@ -86,11 +89,12 @@ class VisitedSet:
         """Return the peak of `memory_bytes` during the next `grow`."""
         return self._array_bytes() + (_SLOT_BYTES << (32 - _next_hash_shift(self._shift)))
 
-    def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int, recent: int) -> int:
+    def filter_duplicates(self, successors: int, origins: int, count: int, hashes: int | None, recent: int) -> int:
         """Drop most duplicates among `count` states at `successors`, in place, and return how many remain.
 
-        `origins` is compacted likewise, and `hashes` receives a u32 per remaining state, ready for `insert`. `recent`
-        is the address of a `RecentStateCache`. Any thread may call this, since it does not access the set.
+        `origins` is compacted likewise, and `hashes` receives a u32 per remaining state, ready for `insert`, unless it
+        is None. `recent` is the address of a `RecentStateCache`. Any thread may call this, since it does not access
+        the set.
         """
         remaining: int = self._filter(successors, origins, count, hashes, recent)
         return remaining
@@ -119,6 +123,15 @@ class VisitedSet:
             count,
         )
         return consumed
+
+    def append(self, states: int, parents: Sequence[int]) -> None:
+        """Add one new state per parent from an address, growing as needed."""
+        origins = array("Q", parents)
+        hashes = (ctypes.c_uint32 * len(parents))()
+        self.hash_states(states, len(parents), hashes)
+        while self.count + len(parents) > self._max_states_before_grow():
+            self.grow()
+        self.insert(states, origins.buffer_info()[0], ctypes.addressof(hashes), len(parents))
 
     def grow(self, threads: int = 1) -> None:
         """Enlarge the hash index and rehash all states, in parallel if there are many. Raises MemoryError if memory or
@@ -156,9 +169,13 @@ class VisitedSet:
 
     def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
         """Return a mask, as state words, of the bits that differ among all states, or among the first `limit`."""
+        return self.varying_bits_at(self._states.address, min(self.count, limit or self.count))
+
+    def varying_bits_at(self, states: int, count: int) -> tuple[int, ...]:
+        """Return that mask for any `count` states at an address."""
         bits = (ctypes.c_uint64 * self.words)()
-        if self.count:
-            self._varying_bits(self._states.address, min(self.count, limit or self.count), bits)
+        if count:
+            self._varying_bits(states, count, bits)
         return tuple(bits)
 
     def state(self, state_id: int) -> tuple[int, ...]:
@@ -169,6 +186,9 @@ class VisitedSet:
     def parent(self, state_id: int) -> int:
         """Return the ID of the state's BFS parent. For an initial state, return the marker it was inserted with."""
         return self._parent_words[self._validate_id(state_id)]
+
+    def parents(self, first: int, end: int) -> list[int]:
+        return self._parent_words[first:end].tolist()
 
     def inherit_on_fork(self) -> None:
         """Let forked child processes inherit the set, as it is at the time of the fork."""

@@ -24,14 +24,16 @@ SLOTS_PER_CACHE_LINE = 16
 
 
 def emit_visited_set(module: Module, words: int) -> None:
-    """Add the visited set's five functions to a module, for states of `words` 64-bit words.
+    """Add the visited set's functions to a module, for states of `words` 64-bit words.
 
     States are arrays of `words` u64; parents, hashes and index slots are u32. The index has 2**(32 - shift)
     slots, at least one of which must stay empty.
 
     `filter_duplicates(successors, origins, count, hashes, recent) -> remaining`
-        Drops most duplicates among `count` successors, with their origins, and writes the hashes of the rest. `recent`
-        caches `recent_cache_slots(words)` states across calls, and starts zeroed.
+        Drops most duplicates among `count` successors, with their origins, and hashes the rest unless `hashes` is null.
+        `recent` caches `recent_cache_slots(words)` states across calls, and starts zeroed.
+    `hash_states(states, count, hashes)`
+        Writes the hashes of `count` states.
     `insert(store, parents, index, shift, count, limit, successors, origins, hashes, pending) -> consumed`
         Inserts the new states among `pending` successors, in order. An origin is a u64 with the parent's ID in its low
         half. `count` points to the number of states; insertion stops early when that reaches `limit`.
@@ -42,6 +44,7 @@ def emit_visited_set(module: Module, words: int) -> None:
     `varying_bits(store, count, bits)`
         Writes to `bits` a mask of the state bits that differ among the first `count` states.
     """
+    _emit_hash_states(module, words)
     _emit_duplicate_filter(module, words)
     _emit_insert(module, words)
     _emit_rehash(module, words)
@@ -141,6 +144,13 @@ def emit_probe(
     return probe.position, result
 
 
+def _emit_hash_states(module: Module, words: int) -> None:
+    b, (states, count, hashes) = begin_function(module, "hash_states", VOID, states=POINTER, count=I64, hashes=POINTER)
+    with b.for_range(0, count) as i:
+        b.store_at(hashes, i, b.trunc(emit_state_hash(b, load_state(b, states, i, words)), I32))
+    b.ret_void()
+
+
 def _emit_duplicate_filter(module: Module, words: int) -> None:
     """Emit a branch-free filter for recently seen successors. Most are repeats, since nearby states share them."""
     b, (successors, origins, count, hashes, recent) = begin_function(
@@ -158,8 +168,8 @@ def _emit_duplicate_filter(module: Module, words: int) -> None:
         source, cached, target = (b.gep(array, b.mul(position, i64(words))) for array, position in arrays)
         remaining.add(b.zext(copy_and_compare(b, source, cached, target, words), I64))
         b.store_at(origins, write_index, origin)
-    with b.for_range(0, remaining.get()) as i:
-        b.store_at(hashes, i, b.trunc(emit_state_hash(b, load_state(b, successors, i, words)), I32))
+    with b.if_(b.icmp_unsigned("!=", b.ptrtoint(hashes, I64), i64(0))):
+        b.call(module.functions["hash_states"], [successors, remaining.get(), hashes])
     b.ret(remaining.get())
 
 

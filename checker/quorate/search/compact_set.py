@@ -1,0 +1,213 @@
+"""A visited set for wide states, which stores only the bytes that vary.
+
+A set takes one bit per possible element, and most elements of a set of messages never occur. A *row* has the bytes in
+which any state so far differs from the first state, and some spare bytes for those that vary later. Equal states have
+equal rows and different states have different rows, so a set of rows gives the same IDs as a set of states.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import functools
+import math
+from array import array
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+
+from quorate.codegen.kernel import ADDRESS
+from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
+from quorate.codegen.packing.buffers import buffer_capacity
+from quorate.host.memory import zeroed_array
+from quorate.search.compact_set_codegen import emit_row_conversions
+from quorate.search.visited_set import VisitedSet, compile_visited_set
+
+SPARE_FRACTION = 0.2
+"""The spare bytes of a new row, relative to the bytes that vary."""
+MAX_SHRINKAGE = 16
+"""The largest ratio of a state's width to a row's. It limits how often the rows are widened, which compiles code."""
+CHUNK_STATES = 1024
+"""The number of states that are restored at a time, when all are read."""
+
+
+def row_words(words: int, columns: Sequence[int]) -> int:
+    """Return the width of new rows with these columns, for states of `words` words."""
+    wanted = math.ceil(len(columns) * (1 + SPARE_FRACTION) / 8)
+    return min(words, max(wanted, words // MAX_SHRINKAGE))
+
+
+def nonzero_bytes(bits: Iterable[int]) -> list[int]:
+    """Return the positions in memory of the bytes that a mask of state words touches."""
+    return [position for position, byte in enumerate(array("Q", bits).tobytes()) if byte]
+
+
+@functools.cache
+def _compile_conversions(words: int, width: int, cache_dir: Path | None) -> CompiledModule:
+    return compile_module(ModuleSource(emit_row_conversions, words, width), cache_dir)
+
+
+class RowFormat:
+    """The bytes of a state that the rows of a `table` hold, as their difference from the state `base`.
+
+    A format never changes, so any thread may use it. A later format of the same table only has more `columns`. They
+    are zero in the rows of this format, which therefore stay valid.
+    """
+
+    def __init__(self, table: VisitedSet, base: Sequence[int], columns: list[int], cache_dir: Path | None) -> None:
+        self.table = table
+        self.base = base
+        self.columns = columns
+        code = _compile_conversions(len(base), table.words, cache_dir)
+        arguments = [ADDRESS, ADDRESS, ctypes.c_int64, ADDRESS, ADDRESS]
+        self._shrink = code.function("shrink", ctypes.c_int64, [*arguments, ADDRESS])
+        self._restore = code.function("restore", None, arguments)
+        state_bytes = 8 * len(base)
+        unused = [state_bytes] * (8 * table.words - len(columns))
+        constant = bytearray(b"\xff" * state_bytes)
+        for position in columns:
+            constant[position] = 0
+        self._arrays = array("Q", base), array("I", columns + unused), array("Q", bytes(constant))
+        self._base, self._columns, self._constant = (items.buffer_info()[0] for items in self._arrays)
+
+    def shrink(self, states: int, count: int) -> bool:
+        """Replace the states at an address with their rows. If one varies outside the columns, return False and leave
+        the states as they were."""
+        converted: int = self._shrink(states, states, count, self._base, self._columns, self._constant)
+        if converted < count:
+            self.restore(states, converted, states)
+        return converted == count
+
+    def restore(self, rows: int, count: int, states: int) -> None:
+        """Write the states of `count` rows to an address, which may be the address of the rows."""
+        self._restore(states, rows, count, self._base, self._columns)
+
+
+class StateBuffer:
+    """Memory for the states that one thread has restored. It grows on demand."""
+
+    def __init__(self, words: int) -> None:
+        self._words = words
+        self._memory = zeroed_array(ctypes.c_uint64, words)
+
+    def reserve(self, count: int) -> int:
+        """Return the address of room for `count` states. The previous contents may be lost."""
+        # Vector loads read past the last state.
+        needed = (count + 1) * self._words
+        if len(self._memory) < needed:
+            self._memory = zeroed_array(ctypes.c_uint64, 2 * needed)
+        return ctypes.addressof(self._memory)
+
+
+class CompactSet:
+    """A set of rows, with the operations of a `VisitedSet` that a search for safety violations needs. `insert` takes
+    rows of the current `format`. There is no array of states, so `read` restores them."""
+
+    def __init__(self, source: VisitedSet, columns: list[int], cache_dir: Path | None, max_states: int | None) -> None:
+        """Copy a set whose states vary in the bytes `columns`."""
+        self.words = source.words
+        self._cache_dir = cache_dir
+        self._max_states = max_states
+        self._chunk_size = buffer_capacity(CHUNK_STATES, self.words)
+        # Neither function accesses the states of the source, which can therefore be closed.
+        self.filter_duplicates = source.filter_duplicates
+        self._varying_bits_at = source.varying_bits_at
+        self.format = self._copy(self._copied_chunks(source), source, source.state(0), columns)
+
+    @property
+    def count(self) -> int:
+        return self.format.table.count
+
+    @property
+    def memory_bytes(self) -> int:
+        return self.format.table.memory_bytes
+
+    def insert(self, rows: int, origins: int, hashes: int, count: int) -> int:
+        return self.format.table.insert(rows, origins, hashes, count)
+
+    def bytes_after_grow(self) -> int:
+        return self.format.table.bytes_after_grow()
+
+    def grow(self, threads: int = 1) -> None:
+        self.format.table.grow(threads)
+
+    def parent(self, state_id: int) -> int:
+        return self.format.table.parent(state_id)
+
+    def close(self) -> None:
+        self.format.table.close()
+
+    # -- reading states
+
+    def read(self, first: int, end: int, buffer: StateBuffer) -> int:
+        """Restore the states `first` .. `end` - 1 into a buffer, and return their address. Any thread may call this."""
+        address = buffer.reserve(end - first)
+        # The local reference keeps the table alive, even if the rows are widened meanwhile.
+        current = self.format
+        current.restore(current.table.address(first), end - first, address)
+        return address
+
+    def read_chunks(self, first: int, end: int) -> Iterator[tuple[int, int]]:
+        """Yield the addresses and lengths of arrays with these states. Each is valid until the next is requested."""
+        buffer = StateBuffer(self.words)
+        for begin in range(first, end, self._chunk_size):
+            stop = min(end, begin + self._chunk_size)
+            yield self.read(begin, stop, buffer), stop - begin
+
+    def state(self, state_id: int) -> tuple[int, ...]:
+        words = (ctypes.c_uint64 * self.words)(*self.format.table.state(state_id))
+        self.format.restore(ctypes.addressof(words), 1, ctypes.addressof(words))
+        return tuple(words)
+
+    def find(self, state: Sequence[int]) -> int:
+        words = (ctypes.c_uint64 * self.words)(*state)
+        if not self.format.shrink(ctypes.addressof(words), 1):
+            return -1
+        return self.format.table.find(words[: self.format.table.words])
+
+    def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
+        row = array("Q", self.format.table.varying_bits(limit)).tobytes()
+        bits = bytearray(8 * self.words)
+        for position, byte in zip(self.format.columns, row, strict=False):
+            bits[position] = byte
+        return tuple(array("Q", bytes(bits)))
+
+    # -- changing the format
+
+    def columns_for(self, states: int, count: int) -> list[int]:
+        """Return the current columns, followed by the others that `count` states at an address need."""
+        first = (ctypes.c_uint64 * self.words).from_address(states)
+        among_states = self._varying_bits_at(states, count)
+        varying = (word ^ base | bits for word, base, bits in zip(first, self.format.base, among_states, strict=True))
+        return list(dict.fromkeys((*self.format.columns, *nonzero_bytes(varying))))
+
+    def has_room_for(self, columns: Sequence[int]) -> bool:
+        return len(columns) <= 8 * self.format.table.words
+
+    def extend(self, columns: list[int]) -> None:
+        """Adopt the result of `columns_for`. Without room for the columns, copy all rows into a wider table."""
+        old = self.format
+        if self.has_room_for(columns):
+            self.format = RowFormat(old.table, old.base, columns, self._cache_dir)
+        else:
+            # Another thread may still read the old table, so it is not closed, but freed with its last reference.
+            self.format = self._copy(self.read_chunks(0, self.count), old.table, old.base, columns)
+
+    def _copied_chunks(self, source: VisitedSet) -> Iterator[tuple[int, int]]:
+        buffer = StateBuffer(self.words)
+        for first in range(0, source.count, self._chunk_size):
+            count = min(self._chunk_size, source.count - first)
+            ctypes.memmove(buffer.reserve(count), source.address(first), 8 * self.words * count)
+            yield buffer.reserve(count), count
+
+    def _copy(
+        self, chunks: Iterable[tuple[int, int]], tree: VisitedSet, base: Sequence[int], columns: list[int]
+    ) -> RowFormat:
+        """Fill a new table with the states in `chunks`, which are overwritten, and with their parents in `tree`."""
+        width = row_words(self.words, columns)
+        table = VisitedSet(compile_visited_set(width, self._cache_dir), width)
+        table.capacity = min(table.capacity, self._max_states or table.capacity)
+        row_format = RowFormat(table, base, columns, self._cache_dir)
+        for address, count in chunks:
+            fits = row_format.shrink(address, count)
+            assert fits
+            table.append(address, tree.parents(table.count, table.count + count))
+        return row_format

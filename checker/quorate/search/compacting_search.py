@@ -1,0 +1,160 @@
+"""A breadth-first search that moves its states into a `CompactSet` once they fill much memory."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, cast
+
+from quorate.codegen.kernel import Kernel
+from quorate.codegen.kernel_abi import Job
+from quorate.data.reasons.inconclusive import LimitReached
+from quorate.search.batches import Batches, ExpanderThread, SuccessorBatch
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.compact_set import CompactSet, RowFormat, StateBuffer, nonzero_bytes, row_words
+from quorate.search.limits import StopAtLimit
+from quorate.search.recent_state_cache import RecentStateCache
+from quorate.search.visited_set import VisitedSet, estimate_memory
+
+if TYPE_CHECKING:
+    from quorate.search.symmetry.canonical import Canonicalizer
+
+MIN_BYTES_TO_COMPACT = 32 << 20
+"""The size of the stored states from which compaction saves more time than compiling its code takes."""
+
+
+class _Window:
+    """A `StateSource` with the states of a `CompactSet` that were loaded last, at their usual IDs."""
+
+    def __init__(self, store: CompactSet) -> None:
+        self._store = store
+        self._buffer = StateBuffer(store.words)
+        self.filter_duplicates = store.filter_duplicates
+        self.states_address = 0
+        """The address that state 0 would have, if the window reached back to it."""
+
+    @property
+    def count(self) -> int:
+        return self._store.count
+
+    def load(self, first: int, end: int) -> None:
+        self.states_address = self._store.read(first, end, self._buffer) - 8 * self._store.words * first
+
+    def address(self, state_id: int) -> int:
+        return self.states_address + 8 * self._store.words * state_id
+
+
+class _RowBatch(SuccessorBatch):
+    """A batch that holds rows of a `format`, or states if that is None."""
+
+    format: RowFormat | None = None
+
+    @property
+    def stride(self) -> int:
+        return self.words if self.format is None else self.format.table.words
+
+
+class _CompactThread(ExpanderThread):
+    """An expander that restores each block of states before it expands the block, and returns rows."""
+
+    batch_type = _RowBatch
+
+    def __init__(
+        self, kernel: Kernel, store: CompactSet, batches: int, canonicalizer: Canonicalizer | None, size: int = 0
+    ) -> None:
+        self._compact = store
+        self._window = _Window(store)
+        self._recent_rows: dict[int, RecentStateCache] = {}
+        """The duplicate filter for each width. Every table is wider than the previous one."""
+        super().__init__(kernel, self._window, batches, canonicalizer, size)
+
+    def load_block(self, first: int, end: int) -> None:
+        self._window.load(first, end)
+        self.job[Job.STORE] = self._window.states_address
+
+    def filter_batch(self, batch: SuccessorBatch, count: int) -> None:
+        assert isinstance(batch, _RowBatch)
+        buffer, origins, hashes = batch.addresses
+        batch.count = batch.canonicalize(self.store, count, self.canonicalizer)
+        batch.counters = self.counters.snapshot()
+        current = self._compact.format
+        # Only the search thread may add columns, so a batch that needs more reaches it as states.
+        batch.format = current if current.shrink(buffer, batch.count) else None
+        if batch.format is not None:
+            if batch.stride not in self._recent_rows:
+                self._recent_rows = {batch.stride: RecentStateCache(batch.stride)}
+            recent = self._recent_rows[batch.stride].address
+            batch.count = current.table.filter_duplicates(buffer, origins, batch.count, hashes, recent)
+
+
+class CompactingSearch(BreadthFirstSearch):
+    """A search of wide states. It finds the same states in the same order as its base class, but `store` may lack an
+    array of states, which liveness checking and the analyses of a finished search need."""
+
+    def _reset(self, canonicalizer: Canonicalizer | None) -> None:
+        self._compact: CompactSet | None = None
+        self._bytes_at_next_attempt = MIN_BYTES_TO_COMPACT
+        super()._reset(canonicalizer)
+
+    def _thread_type(self) -> Callable[..., ExpanderThread]:
+        return ExpanderThread if self._compact is None else _CompactThread
+
+    def _expand_level(self, first: int, end: int) -> Batches:
+        stored_bytes = 8 * self.store.words * self.store.count
+        if self._compact is None and stored_bytes >= self._bytes_at_next_attempt:
+            self._bytes_at_next_attempt = 2 * stored_bytes
+            self._try_compaction()
+        return super()._expand_level(first, end)
+
+    def _try_compaction(self) -> None:
+        """Replace the visited set if that at least halves it, and both sets fit in memory meanwhile."""
+        wide = self.store
+        columns = nonzero_bytes(wide.varying_bits())
+        width = row_words(wide.words, columns)
+        if 2 * width > wide.words or not self._has_memory_for_copy(width):
+            return
+        self.expander.pause()
+        self._compact = CompactSet(wide, columns, self.kernel.cache_dir, self.limits.max_states)
+        self._new_states = _Window(self._compact)
+        self.store = cast("VisitedSet", self._compact)
+        # The threads may have run ahead into this level. The new ones start it again, from the consumed counters.
+        counters = self.expander.total_counters()
+        self.expander = self._new_expander()
+        self.expander.restore_counters(counters)
+        wide.close()
+
+    def _has_memory_for_copy(self, width: int) -> bool:
+        limit = self.limits.max_memory
+        needed = self.reserved_bytes + self.store.memory_bytes + estimate_memory(width, self.store.count)
+        return limit is None or needed <= limit
+
+    def _insert_batch(self, batch: SuccessorBatch) -> None:
+        if self._compact is not None and batch.count:
+            assert isinstance(batch, _RowBatch)
+            if batch.format is None or batch.format.table is not self._compact.format.table:
+                self._convert_batch(batch, self._compact)
+        super()._insert_batch(batch)
+
+    def _convert_batch(self, batch: _RowBatch, store: CompactSet) -> None:
+        """Turn a batch of states, or of rows for an earlier table, into rows for the current table."""
+        buffer, _, hashes = batch.addresses
+        if batch.format is not None:
+            batch.format.restore(buffer, batch.count, buffer)
+        columns = store.columns_for(buffer, batch.count)
+        if not store.has_room_for(columns) and not self._has_memory_for_copy(row_words(store.words, columns)):
+            raise StopAtLimit(LimitReached("memory", self.limits.max_memory or 0))
+        store.extend(columns)
+        batch.format = store.format
+        fits = store.format.shrink(buffer, batch.count)
+        assert fits
+        store.format.table.hash_states(buffer, batch.count, hashes)
+
+    def _check_properties(self, first: int) -> bool:
+        if self._compact is not None and self.open_properties:
+            self._new_states.load(first, self._compact.count)
+            self.job[Job.STORE] = self._new_states.states_address
+        return super()._check_properties(first)
+
+    def state_arrays(self, first: int = 0, end: int | None = None) -> Iterator[tuple[int, int]]:
+        if self._compact is None:
+            return super().state_arrays(first, end)
+        return self._compact.read_chunks(first, self._compact.count if end is None else end)
