@@ -24,17 +24,26 @@ RAFT_SAFETY = ("election_safety", "log_matching", "leader_completeness", "state_
 
 @dataclass(frozen=True)
 class LargeSearch:
-    """A shipped model with parameters and properties. By default, all state and step invariants are checked."""
+    """A shipped model or a model's file, with parameters, properties and a depth limit. By default, all state and step
+    invariants are checked."""
 
     model: str
     parameters: Mapping[str, int]
     only: tuple[str, ...] = ()
+    depth: int | None = None
+
+    @property
+    def name(self) -> str:
+        """The model's name in a table."""
+        return Path(self.model).stem
 
     @property
     def arguments(self) -> list[str]:
         """Return the arguments for `quorate check`."""
         values = (part for name, value in self.parameters.items() for part in ("-p", f"{name}={value}"))
-        return [self.model, *values, *(part for name in self.only for part in ("--only", name)), "--no-z3"]
+        properties = (part for name in self.only for part in ("--only", name))
+        limit = [] if self.depth is None else ["--max-depth", str(self.depth)]
+        return [self.model, *values, *properties, *limit, "--no-z3"]
 
 
 BY_HAND = {
@@ -44,6 +53,21 @@ BY_HAND = {
     "raft_tla": LargeSearch("raft-tla", {"max_messages": 2}, RAFT_SAFETY),
 }
 """The searches that the programs in `by_hand/` also implement, keyed by file name."""
+
+CORPUS = HERE.parent / "tests" / "corpus" / "repaired"
+USERS = {
+    path.stem: LargeSearch(str(path), {"fixed": True, **parameters}, depth=depth)
+    for path, parameters, depth in [
+        (CORPUS / "b01_caspaxos.py", {"MaxBallot": 5}, 16),
+        (CORPUS / "c05_bracha.py", {}, 17),
+        (CORPUS / "c06_raft_figure2.py", {}, 16),
+        (HERE / "users" / "lost_incarnation.py", {"members": 3}, 19),
+        (HERE / "users" / "stale_promise.py", {"ballots": 4}, 19),
+        (HERE / "users" / "view_change_gap.py", {"max_view": 3, "max_ops": 2}, 22),
+    ]
+}
+"""Searches of users' models, keyed by file name. Unlike `--max-states`, a depth limit gives the same distinct states
+with and without symmetry reduction."""
 
 
 @dataclass(frozen=True)
@@ -66,17 +90,18 @@ def environment(cache: Path) -> dict[str, str]:
     return {**os.environ, "XDG_CACHE_HOME": str(cache), "PYTHONDONTWRITEBYTECODE": ""}
 
 
-def command(*arguments: str, cache: Path, every_state: bool = True) -> Run:
+def command(*arguments: str, cache: Path, every_state: bool = True, program: Path = QUORATE) -> Run:
     """Run and measure `quorate check` in a subprocess. `every_state` disables symmetry reduction, for comparison with
     tools that lack it."""
     options = [*(["--no-symmetry"] if every_state else []), "--format", "json"]
     with tempfile.TemporaryFile() as output:
         began = time.perf_counter()
-        process = subprocess.Popen([QUORATE, "check", *arguments, *options], stdout=output, env=environment(cache))
+        process = subprocess.Popen([program, "check", *arguments, *options], stdout=output, env=environment(cache))
         _, status, usage = os.wait4(process.pid, 0)
         wall = time.perf_counter() - began
-        if os.waitstatus_to_exitcode(status) not in (Exit.HOLDS, Exit.INCONCLUSIVE):
-            sys.exit(f"quorate check {' '.join(arguments)} failed")
+        code = os.waitstatus_to_exitcode(status)
+        if code not in (Exit.HOLDS, Exit.INCONCLUSIVE):
+            sys.exit(f"{program} check {' '.join(arguments)} failed with exit code {code}")
         output.seek(0)
         report = json.load(output)
     return Run(wall, usage.ru_utime + usage.ru_stime, usage.ru_maxrss * 1024, report)
