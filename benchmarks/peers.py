@@ -9,10 +9,11 @@ from collections import defaultdict
 from functools import partial
 from pathlib import Path
 
-from measuring import BY_HAND, HERE, again, command, processor_seconds
+from measuring import BY_HAND, HERE, USERS, again, command, processor_seconds
 from raft_full import LARGE, search
 
 TURNS, TURNS_OF_SPIN = 5, 2
+SEARCHES = BY_HAND | {name: USERS[name] for name in ("lost_incarnation", "stale_promise")}
 
 
 def compiled_by_hand(name: str, folder: Path) -> Path | None:
@@ -36,7 +37,9 @@ def compiled_by_spin(name: str, folder: Path) -> Path | None:
 
 def row(name: str, folder: Path) -> list[str]:
     """Run the programs alternately and report each one's minimum time. All must report the same state count."""
-    check = partial(command, *BY_HAND[name].arguments, "--threads", "1", cache=folder)
+    large = SEARCHES[name]
+    depth = [] if large.depth is None else [str(large.depth)]
+    check = partial(command, *large.arguments, "--threads", "1", cache=folder)
     by_hand, pan = compiled_by_hand(name, folder), compiled_by_spin(name, folder)
     seconds = defaultdict[str, list[float]](list)
     for turn in range(TURNS):
@@ -46,7 +49,7 @@ def row(name: str, folder: Path) -> list[str]:
         seconds["every state"].append(run.search)
         seconds["with symmetry"].append(usual.search)
         if by_hand:
-            spent, output = again(partial(processor_seconds, by_hand))
+            spent, output = again(partial(processor_seconds, by_hand, *depth))
             assert output.split() == [str(states["distinct"]), str(states["generated"])], output
             seconds["C++"].append(spent)
         if pan and turn < TURNS_OF_SPIN:
@@ -57,7 +60,7 @@ def row(name: str, folder: Path) -> list[str]:
     with_symmetry = min(seconds["with symmetry"])
     peers = [min(seconds[peer], default=None) for peer in ("C++", "SPIN")]
     speedups = [_speedup(theirs, ours) for ours in (own, with_symmetry) for theirs in peers]
-    return [f"`{BY_HAND[name].model}`", f"{states['distinct']:,}", f"{own:.2f}", *speedups]
+    return [f"`{large.name}`", f"{states['distinct']:,}", f"{own:.2f}", *speedups]
 
 
 def row_of_raft_full(folder: Path) -> list[str]:
@@ -89,7 +92,7 @@ def main() -> None:
     """Print a Markdown table, each row as it is measured."""
     print("| model | states | seconds | vs. C++ | vs. SPIN | with symmetry, vs. C++ | with symmetry, vs. SPIN |")
     print("|---|---:|---:|---:|---:|---:|---:|", flush=True)
-    for name in BY_HAND:
+    for name in SEARCHES:
         with tempfile.TemporaryDirectory() as folder:
             print(f"| {' | '.join(row(name, Path(folder)))} |", flush=True)
     with tempfile.TemporaryDirectory() as folder:

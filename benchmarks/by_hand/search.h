@@ -20,6 +20,15 @@ template <class T> T *reserve(size_t count) {
 
 template <class To, class From> To as(const From &from) { To to; std::memcpy(&to, &from, sizeof to); return to; }
 
+constexpr unsigned field(Word word, unsigned at, unsigned bits) { return word >> at & ((1 << bits) - 1); }
+constexpr Word with_field(Word word, unsigned at, unsigned bits, Word value) { return (word & ~(((ONE << bits) - 1) << at)) | value << at; }
+
+inline size_t depth_argument(int count, char **arguments) {
+    const int depth = count == 2 ? std::atoi(arguments[1]) : 0;
+    if (depth < 1) { std::fprintf(stderr, "usage: %s DEPTH\n", arguments[0]); std::exit(2); }
+    return depth;
+}
+
 // Records of 21 bits in one word, so that a state stays in registers.
 template <class Record> struct Three {
     Word bits;
@@ -52,8 +61,8 @@ template <class State, int TABLE_BITS> class Search {
     }
 
   public:
-    // A step whose state is not kept.
-    void count() { generated++; }
+    // Steps whose states are not kept.
+    void count(size_t steps = 1) { generated += steps; }
 
     void visit(const State &next) {
         const Packed state = as<Packed>(next);
@@ -65,14 +74,15 @@ template <class State, int TABLE_BITS> class Search {
         waiting[pending++] = {state, place};
     }
 
-    // Prints the distinct states and the generated ones, as Quorate counts them.
-    template <class Expand, class Holds> void run(const State &first, Expand expand, Holds holds) {
+    // Prints the distinct states and the generated ones, as Quorate counts them. The first state has depth 1.
+    template <class Expand, class Holds> void run(const State &first, Expand expand, Holds holds, size_t max_depth = SIZE_MAX) {
         visit(first);
         settle(holds);
-        for (size_t at = 0; at < found;) {
-            for (const size_t end = at + BLOCK < found ? at + BLOCK : found; at < end; at++) expand(as<State>(current = states[at]));
-            settle(holds);
-        }
+        for (size_t at = 0, depth = 1; at < found && depth < max_depth; depth++)
+            for (const size_t level_end = found; at < level_end;) {
+                for (const size_t end = at + BLOCK < level_end ? at + BLOCK : level_end; at < end; at++) expand(as<State>(current = states[at]));
+                settle(holds);
+            }
         std::printf("%zu %zu\n", found, generated);
     }
 };
