@@ -83,7 +83,9 @@ def unrank(b: LLVMBuilder, kind: Type, rank: Value, *, use_tables: bool = False)
     if not has_initializer(b.module, name):
         with table_initializer(b.module, name) as filler, filler.for_range(0, kind.cardinality) as index:
             filler.store_at(table, index, access.to_packed(filler, kind, unrank(filler, kind, index)))
-    return access.from_code(b, kind, b.load_at(table, rank))
+    # A union or an option unranks every alternative before it selects one, so `rank` may be out of range.
+    in_range = b.icmp_unsigned("<", rank, i64(kind.cardinality))
+    return access.from_code(b, kind, b.load_at(table, b.select(in_range, rank, i64(0))))
 
 
 def _needs_unrank_table(kind: Type) -> bool:
