@@ -13,7 +13,10 @@ from pathlib import Path
 import pytest
 from sample_offset import INTERVAL, choose_offset
 
+from quorate.compiler.compile import compile_model
 from quorate.data.errors import Exit
+from quorate.language.loading.finder import find_model
+from quorate.search.symmetry.static_check import find_asymmetries
 from quorate_reports.cli.app import run
 
 CORPUS = Path(__file__).parent
@@ -137,3 +140,14 @@ def follow_suggestions(report, capsys):
     for command in re.findall(r"(?m)^(?!reproduce)(?:\S.*:  |  )quorate ((?:check|simulate|show)\b.*)$", report):
         code, _, err = run_command(capsys, command, None if command.startswith("show") else lambda: True)
         assert code in VERDICTS, f"{command}\n{err}"
+
+
+PICKS_BY_ORDER = {"a08_lwt_paxos.py", "b01_caspaxos.py", "c01_hyparview.py", "c08_ben_or.py"}
+"""The models that take the first of several candidates in the order of the nodes."""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", EXPECTED)
+def test_a_repaired_model_is_symmetric_unless_it_picks_by_order(name):
+    system = compile_model(find_model(str(CORPUS / "repaired" / name))(fixed=True))
+    assert any(find_asymmetries(system).values()) == (name in PICKS_BY_ORDER)

@@ -218,8 +218,12 @@ class Target:
 
 @dataclass(frozen=True)
 class Assign:
+    """An assignment to a local. `is_multiset` marks the list that a sort reads, if its order cannot affect the result.
+    The mark only saves an analysis from recognizing the sort, so comparisons and digests ignore it."""
+
     slot: int
     value: Expr
+    is_multiset: bool = field(default=False, compare=False, repr=False)
 
 
 @dataclass(frozen=True)

@@ -46,6 +46,7 @@ class _Describer(QuestionDescriber):
     def _fields(self, node: Any) -> dict[str, object]:
         fields = dict(vars(node))
         fields.pop("doc", None)
+        fields.pop("is_multiset", None)
         return fields | mapped_sites(node, self._describe_site)
 
 

@@ -9,6 +9,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, walk_ir
 from quorate.compiler.speculation_safety import may_fail
+from quorate.language.types import OptionType, SeqType
 
 
 class ListUses:
@@ -53,8 +54,12 @@ class ListUses:
                 return []
             case ir.Operate(_, "contains" | "count", (_, item)) if item is not node:
                 return []
+            case ir.Operate(_, "eq", (_, ir.Const(_, None) | ir.Convert(_, ir.Const(_, None)))):
+                return []
             case ir.Assign(slot):
-                return self._reads[slot]
+                return [] if parent.is_multiset else self._reads[slot]
+            case ir.Convert(SeqType() | OptionType(of=SeqType())):
+                return [parent]
             case ir.Do() | ir.Choose() | ir.Elements() | ir.Loop() | ir.Operate(_, "concat"):
                 return [parent]
             case ir.Fold(_, "seq") if isinstance(node, ir.Loop):

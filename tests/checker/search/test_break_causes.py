@@ -45,8 +45,8 @@ def advice(tmp_path_factory):
     return of
 
 
-OTHERS_LIST = "others = [k for k in self.N if k != a]\n"
-OTHERS_SET = "others = {k for k in self.N if k != a}\n"
+OTHERS_LIST = "others = [k for k in self.N if k != b]\n"
+OTHERS_SET = "others = {k for k in self.N if k != b}\n"
 TRUNCATES = "for k in others:\n del self.wal[k][len(self.wal[a]) :]"
 TRUNCATES_TO_LOCAL = "n = len(self.wal[a])\nfor k in others:\n del self.wal[k][n:]"
 
@@ -56,29 +56,19 @@ CASES = {
         OTHERS_LIST + TRUNCATES,
         (
             "reads len(self.wal[a]) while it writes self.wal[k] in a loop over N (m.py:14); "
-            "assign len(self.wal[a]) to a local before the loop, and build a set instead of the list at m.py:12"
+            "assign len(self.wal[a]) to a local before the loop"
         ),
-        OTHERS_SET + TRUNCATES_TO_LOCAL,
+        OTHERS_LIST + TRUNCATES_TO_LOCAL,
     ),
     "two shared reads": (
         "for k in self.N:\n self.term[k] = max(self.term[a], self.term[b])",
         "(m.py:13); assign self.term[a] and self.term[b] to locals before the loop",
         "s = self.term[a]\nt = self.term[b]\nfor k in self.N:\n self.term[k] = max(s, t)",
     ),
-    "only the list": (
-        OTHERS_LIST + TRUNCATES_TO_LOCAL,
-        "(m.py:12); build a set instead of the list at m.py:12",
-        OTHERS_SET + TRUNCATES_TO_LOCAL,
-    ),
-    "a list with duplicates": (
-        "for t in [self.term[k] for k in self.N]:\n self.x += t",
-        "iterate over the nodes themselves, and skip some with `if`",
-        "for k in self.N:\n self.x += self.term[k]",
-    ),
     "a guard in a loop over a list": (
         OTHERS_LIST + "for k in others:\n require(self.term[k] < 2)\n self.term[k] += 1",
-        "move the guard before the loop, as require(all(...)), and build a set instead of the list at m.py:12",
-        OTHERS_SET + "require(all(self.term[k] < 2 for k in others))\nfor k in others:\n self.term[k] += 1",
+        "move the guard before the loop, as require(all(...))",
+        OTHERS_LIST + "require(all(self.term[k] < 2 for k in others))\nfor k in others:\n self.term[k] += 1",
     ),
     "a tie": (
         "self.leader = max(self.N, key=lambda k: self.term[k])",

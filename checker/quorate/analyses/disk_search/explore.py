@@ -20,6 +20,7 @@ from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.compiler.fingerprint import canonical_type
 from quorate.data.errors import UsageError
 from quorate.data.reasons.inconclusive import DiskFailure, Interrupted, NoWorkersLeft
+from quorate.data.reasons.symmetry import StoredWithoutSymmetry
 from quorate.data.verdict import Inconclusive
 from quorate.host.deadline import Deadline
 from quorate.language.types import NodeType
@@ -100,8 +101,8 @@ class DiskExploration:
         self.cleanup.close()
 
     def _symmetric_node_types(self) -> tuple[NodeType, ...]:
-        """Return the node types for symmetry reduction. A resumed search reuses the stored types, because z3 may not
-        always prove symmetry within the time limit."""
+        """Return the node types for symmetry reduction. A resumed search reuses the stored types, because z3's time
+        limit or another release may lead to other types."""
         finder, initial, metadata = self.finder, self.in_memory.initial.states, self.folder.metadata
         limit = self.in_memory.search.limits.max_time
         seconds = SYMMETRY_CHECK_SECONDS if limit is None else min(SYMMETRY_CHECK_SECONDS, limit * SMT_TIME_FRACTION)
@@ -127,9 +128,9 @@ class DiskExploration:
         }
         if metadata["symmetric"]:
             finder.resume_with([by_name[name] for name in metadata["symmetric"]])
-        elif finder.is_pending and initial:
-            # Called only to record why symmetry is not used.
-            finder.build_canonicalizer(initial, 0, deadline)
+        elif finder.is_pending and initial and finder.build_canonicalizer(initial, 0, deadline) is not None:
+            # Otherwise, that call has recorded why the model is not reduced.
+            finder.why_not = StoredWithoutSymmetry()
         return tuple(by_name[name] for name in metadata["symmetric"])
 
     def explore(self) -> FinishedSearch:

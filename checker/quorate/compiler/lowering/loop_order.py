@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import functools
+import itertools
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Any
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
+from typing import Any, assert_never
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import child_nodes, walk_ir
+from quorate.compiler.ir_walk import child_nodes, map_children, walk_ir
 from quorate.compiler.lowering.conversion import conversion_operand
 from quorate.compiler.search_loops import as_search
 from quorate.compiler.speculation_safety import may_fail
 from quorate.data.reasons.symmetry import AsymmetryKind
-from quorate.language.types import IntType, RecordType, SeqType, SetType, Type, UnionType
+from quorate.language.types import IntType, RecordType, SeqType, Type, UnionType
 
 COMMUTATIVE_OPERATORS = ("add", "union", "intersection", "bitor", "bitand", "bitxor", "min2", "max2", "and", "or")
 """The operators with which a loop can accumulate a result in any order."""
@@ -24,36 +25,59 @@ SUBTRACTIVE_OPERATORS = ("sub", "difference")
 class LoopOrder:
     """The analysis of one loop in the action or property `part`, whose model has these `variables`."""
 
-    def __init__(self, loop: ir.For, part: Any, variables: Sequence[tuple[str, Type]]) -> None:
-        self.loop, self.part, self.variables = loop, part, variables
+    def __init__(
+        self, loop: ir.For, part: Any, variables: Sequence[tuple[str, Type]], may_fail: Callable[[Any], bool] = may_fail
+    ) -> None:
+        self.loop, self.part, self.variables, self.may_fail = loop, part, variables, may_fail
         self.body = list(walk_ir(loop.body))
         assigned = Counter(n.slot for n in self.body if isinstance(n, ir.Assign))
         self.definitions = {n.slot: n.value for n in self.body if isinstance(n, ir.Assign) and assigned[n.slot] == 1}
         self.varying_slots = {*assigned, loop.slot, *(n.slot for n in self.body if isinstance(n, ir.For | ir.Loop))}
 
-    def order_dependence(self) -> AsymmetryKind | None:
-        """Return the reason why the iteration order may matter, or None if it cannot."""
+    def order_dependence(self, multisets: Container[int] = (), skipped: Iterable[ir.Expr] = ()) -> AsymmetryKind | None:
+        """Return the reason why the iteration order may matter, or None if it cannot.
+
+        The order of the `appended_lists` in the slots `multisets` is disregarded. The domain must exclude the values
+        that the expressions in `skipped` have when the loop starts.
+        """
         labels = {self.loop.label, *(node.label for node in self.body if isinstance(node, ir.For | ir.Block))}
         if any(isinstance(node, ir.Leave) and node.label not in labels for node in self.body):
             search = as_search(self.loop, self._escaping_locals())
             is_search = search is not None and search.as_quantifier() is not None
-            return None if is_search and not may_fail(self.loop.body) else "ends early"
-        if len(self._abort_outcomes()) > 1:
+            return None if is_search and not self.may_fail(self.loop.body) else "ends early"
+        if len(self._abort_outcomes(self.loop.body, self._leading_condition(self.loop.body))) > 1:
             return "ends differ"
-        if not all(map(self._is_accumulator, self._escaping_locals())):
+        if not all(slot in multisets or self._is_accumulator(slot) for slot in self._escaping_locals()):
             return "keeps"
         written = {node.target.variable for node in self.body if isinstance(node, ir.Store | ir.Update)}
-        if not all(self._has_disjoint_accesses(variable) or self._writes_commute(variable) for variable in written):
+        keys = self._invariant_keys(skipped)
+        if not all(self._has_disjoint_accesses(index, keys) or self._writes_commute(index) for index in written):
             return "same place"
         return None
 
-    def _abort_outcomes(self) -> set[Any]:
-        """Return the distinct ways in which an iteration can abort the step: a guard, a bound or a runtime error."""
-        guards = {node.site if node.kind == "within" else node.kind for node in self.body if isinstance(node, ir.Guard)}
-        fails = may_fail(self.loop.body) or any(
-            isinstance(node, ir.Target) and self._indexes_sequence(node) for node in self.body
-        )
-        return (guards - {"assert"}) | ({"fault"} if fails or "assert" in guards else set())
+    def _abort_outcomes(self, code: Any, holds: ir.Expr | None = None) -> set[Any]:
+        """Return the distinct ways in which some code can abort the step if the condition `holds` is true: a guard, a
+        bound or a runtime error."""
+        nodes = list(walk_ir(code))
+        guards = [node for node in nodes if isinstance(node, ir.Guard) and node.condition != holds]
+        outcomes = {guard.site if guard.kind == "within" else guard.kind for guard in guards}
+        fails = self.may_fail(code) or any(isinstance(n, ir.Target) and self._indexes_sequence(n) for n in nodes)
+        return (outcomes - {"assert"}) | ({"fault"} if fails or "assert" in outcomes else set())
+
+    def _leading_condition(self, body: Sequence[ir.Statement]) -> ir.Expr | None:
+        """Return the condition of a guard that precedes every other abort, if it has one value throughout the loop.
+
+        If it is false, only this guard can abort the step, so the analysis may assume that it is true. The bound
+        `late=` puts such a guard before each `send`.
+        """
+        match list(itertools.dropwhile(lambda statement: not self._abort_outcomes(statement), body)):
+            case [ir.Guard(_, condition), *_] if not self._is_loop_variant(condition) and not self.may_fail(condition):
+                return condition
+            case [ir.Branch(condition, inner, ())] if not self._abort_outcomes(condition):
+                return self._leading_condition(inner)
+            case [ir.Block(_, inner)]:
+                return self._leading_condition(inner)
+        return None
 
     def _indexes_sequence(self, target: ir.Target) -> bool:
         """Return True if an assignment target indexes a sequence, which can fail with an index out of range."""
@@ -82,27 +106,80 @@ class LoopOrder:
         }
         return len(operators) == 1 and None not in operators and _count_local_uses(self.body)[slot] == 2 * len(assigned)
 
+    def appended_lists(self) -> dict[int, list[ir.Expr]]:
+        """Map the slot of each list that the loop only appends to, and never reads, to the values that it assigns."""
+        lists = {}
+        for slot in self._escaping_locals():
+            assigned = [node.value for node in self.body if isinstance(node, ir.Assign) and node.slot == slot]
+            only_appends = assigned and all(_is_append(value, slot) for value in assigned)
+            if only_appends and _count_local_uses(self.body)[slot] == 2 * len(assigned):
+                lists[slot] = assigned
+        return lists
+
     # -- state variables
 
-    def _has_disjoint_accesses(self, variable: int) -> bool:
-        """Return True if each iteration reads and writes only its own element of a state variable."""
-        if not isinstance(self.loop.domain, ir.AllOf) and not isinstance(self.loop.domain.container.type, SetType):  # type: ignore[union-attr]
-            return False
-        written = [
-            tuple(map(_path_key, n.path)) for n in self.body if isinstance(n, ir.Target) and n.variable == variable
-        ]
-        paths = [*written, *_read_paths(self.loop.body, variable)]
-        # The keys (i, a) and (b, i) of two iterations can be equal, so the loop variable must have a common position.
-        return bool(set.intersection(*(set(self._positions_of_loop_variable(path)) for path in paths)))
+    def _has_disjoint_accesses(self, variable: int, skipped: set[Any]) -> bool:
+        """Return True if each iteration writes only its own element of a state variable, and reads only that element
+        and those that no iteration writes.
 
-    def _positions_of_loop_variable(self, keys: Sequence[Any]) -> Iterator[tuple[int, ...]]:
-        """Yield the index of each key that is the loop variable, followed by the field indexes if it is in a record."""
+        The domain may have duplicates: iterations with equal loop variables are identical, so their order is moot.
+        """
+        writes = [write for write in self._writes(self.loop.body, skipped) if write[0].variable == variable]
+        unwritten = set.intersection(*(keys for _, keys in writes))
+        kind = self.loop.domain.type
+        if isinstance(kind, IntType) and any(self._indexes_sequence(target) for target, _ in writes):
+            # A negative index is another name for a position.
+            if kind.lo < 0:
+                return False
+            unwritten = set()
+        positions = [set(self._positions_of(list(map(_path_key, target.path)))) for target, _ in writes]
+        positions += [set(self._positions_of(path, unwritten)) for path in _read_paths(self.loop.body, variable)]
+        # The keys (i, a) and (b, i) of two iterations can be equal, so the loop variable must have a common position.
+        return bool(set.intersection(*positions))
+
+    def _positions_of(self, keys: Sequence[Any], others: Container[Any] = ()) -> Iterator[tuple[int, ...]]:
+        """Yield the index of each key that is the loop variable or one of `others`, followed by the field indexes if it
+        is in a record."""
         for index, key in enumerate(keys):
             match self._resolve_definition(key):
                 case ir.Local(_, self.loop.slot):
                     yield (index,)
                 case ir.Make(_, fields) | ir.Convert(UnionType(), ir.Make(_, fields)):
-                    yield from ((index, *rest) for rest in self._positions_of_loop_variable(fields))
+                    yield from ((index, *rest) for rest in self._positions_of(fields, others))
+                case _ if others and self._normalize(key) in others:
+                    yield (index,)
+
+    def _writes(self, body: Iterable[ir.Statement], skipped: set[Any]) -> Iterator[tuple[ir.Target, set[Any]]]:
+        """Yield each target that `body` writes, with the keys from which the loop variable then differs."""
+        for statement in body:
+            match statement:
+                case ir.Store(target) | ir.Update(target):
+                    yield target, skipped
+                case ir.For(body=inner) | ir.Block(body=inner):
+                    yield from self._writes(inner, skipped)
+                case ir.Branch(condition, then, otherwise):
+                    if_true = skipped | self._invariant_keys(excluded_values(condition, self.loop.slot, True))
+                    if_false = skipped | self._invariant_keys(excluded_values(condition, self.loop.slot, False))
+                    yield from self._writes(then, if_true)
+                    yield from self._writes(otherwise, if_false)
+                    if then and isinstance(then[-1], ir.Leave):
+                        skipped = if_false
+                case ir.Assign() | ir.Leave() | ir.Guard():
+                    pass
+                case _:
+                    assert_never(statement)
+
+    def _invariant_keys(self, keys: Iterable[ir.Expr]) -> set[Any]:
+        """Return the normal forms of the keys that have the same value throughout the loop."""
+        # Constants that depend on different parameters may compare equal.
+        keys = [key for key in keys if not any(isinstance(n, ir.Const) and n.source is not None for n in walk_ir(key))]
+        return {self._normalize(key) for key in keys if not self._is_loop_variant(key)}
+
+    def _normalize(self, key: Any) -> Any:
+        """Remove sites and conversions, which do not change a value, so that occurrences of a key compare equal."""
+        if isinstance(key, ir.Convert):
+            return self._normalize(key.value)
+        return map_children(key, self._normalize, keep_sites=False) if isinstance(key, ir.Index | ir.Field) else key
 
     def _resolve_definition(self, value: Any) -> Any:
         """Resolve single-assignment locals, and fields of records built in the loop, to their defining expressions."""
@@ -134,6 +211,29 @@ class LoopOrder:
             or (isinstance(node, ir.Variable) and node.index in written)
             for node in walk_ir(value)
         )
+
+
+def excluded_values(condition: ir.Expr, slot: int, truth: bool) -> Iterator[ir.Expr]:
+    """Yield the expressions from which the local in `slot` differs if `condition` has the value `truth`."""
+    match condition:
+        case ir.Operate(_, "not", (inner,)):
+            yield from excluded_values(inner, slot, not truth)
+        case ir.Lazy(_, operator, operands) if truth == (operator == "and"):
+            for operand in operands:
+                yield from excluded_values(operand, slot, truth)
+        case ir.Operate(_, "eq", (left, right)) if not truth:
+            yield from (other for one, other in ((left, right), (right, left)) if is_local(one, slot))
+
+
+def is_local(value: ir.Expr, slot: int) -> bool:
+    """Return True if an expression only reads the local in `slot`, and perhaps converts it."""
+    value = _strip_conversions(value)
+    return isinstance(value, ir.Local) and value.slot == slot
+
+
+def _is_append(value: ir.Expr, slot: int) -> bool:
+    value = _strip_conversions(value)
+    return isinstance(value, ir.Operate) and value.operator == "concat" and is_local(value.arguments[0], slot)
 
 
 def _count_local_uses(body: Iterable[Any]) -> Counter[int]:

@@ -1,7 +1,7 @@
 """Explanation of a loop whose order matters only because it reads one entry of a map whose entries it writes.
 
-`for s in others: del self.wal[s][len(self.wal[new]):]` is an example. The analysis of loops cannot show that `s`
-differs from `new`, but the loop becomes order-independent once the read precedes it. Only hints use this module.
+`for s in self.Server: del self.wal[s][len(self.wal[new]):]` is an example. One iteration writes the entry that the
+others read, but the loop becomes order-independent once the read precedes it. Only hints use this module.
 """
 
 from __future__ import annotations

@@ -8,11 +8,10 @@ from __future__ import annotations
 import dataclasses
 
 from quorate.compiler import ir
-from quorate.compiler.list_uses import ListUses
-from quorate.compiler.lowering.loop_order import LoopOrder
 from quorate.compiler.lowering.shared_reads import find_shared_read
-from quorate.data.reasons.symmetry import LoopedList, SymmetryBreak
-from quorate.language.types import NodeType, SetType
+from quorate.data.reasons.symmetry import SymmetryBreak
+from quorate.language.types import NodeType
+from quorate.search.symmetry.node_order import NodeOrder
 from quorate.search.symmetry.static_check import ModelPart, find_causes, first_span
 
 
@@ -23,35 +22,16 @@ def refine_break(asymmetry: SymmetryBreak, node: NodeType, part: ModelPart, syst
         return _with_shared_read(asymmetry, cause, part, system)
     if asymmetry.how != "lists in order" or not isinstance(cause, ir.Fold):
         return asymmetry
-    observers = list(ListUses(part).order_observers(cause))
+    order = NodeOrder(part, system.variables)
+    observers = list(order.order_observers(cause))
     if all(isinstance(observer, ir.Index) for observer in observers):
         # `min` and `max` with a key compile to the first element of a list of the ties.
         return dataclasses.replace(asymmetry, how="picks one")
-    if len(observers) == 1 and isinstance(observers[0], ir.For):
-        return _explain_loop_over_list(asymmetry, cause, observers[0], part, system)
+    loop = observers[0]
+    if len(observers) == 1 and isinstance(loop, ir.For) and (how := order.loop_dependence(loop)):
+        in_loop = dataclasses.replace(asymmetry, how=how, span=first_span(loop.body, system) or asymmetry.span)
+        return _with_shared_read(in_loop, loop, part, system) if how == "same place" else in_loop
     return asymmetry
-
-
-def _explain_loop_over_list(
-    asymmetry: SymmetryBreak, source: ir.Fold, loop: ir.For, part: ModelPart, system: ir.System
-) -> SymmetryBreak:
-    """Explain what else would break symmetry if the loop iterated over a set instead of the list `source`."""
-    [first, *others] = source.loops
-    # Only a list without duplicates can be replaced with a set.
-    is_distinct = not others and source.element == ir.Local(first.domain.type, first.slot)
-    is_distinct &= isinstance(first.domain, ir.AllOf) or _is_set(first.domain)
-    looped = LoopedList(is_distinct, system.sites[source.site].span)
-    unordered = dataclasses.replace(loop, domain=ir.AllOf(loop.domain.type))
-    how = LoopOrder(unordered, part, system.variables).order_dependence()
-    if how is None:
-        return dataclasses.replace(asymmetry, how="loops over list", looped_list=looped)
-    span = first_span(loop.body, system) or asymmetry.span
-    in_loop = dataclasses.replace(asymmetry, how=how, span=span, looped_list=looped)
-    return _with_shared_read(in_loop, unordered, part, system) if how == "same place" else in_loop
-
-
-def _is_set(domain: ir.Domain) -> bool:
-    return isinstance(domain, ir.Elements) and isinstance(domain.container.type, SetType)
 
 
 def _with_shared_read(asymmetry: SymmetryBreak, loop: ir.For, part: ModelPart, system: ir.System) -> SymmetryBreak:
