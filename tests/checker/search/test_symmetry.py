@@ -18,7 +18,8 @@ from quorate import (
     step_invariant,
 )
 from quorate.compiler.build import ModelBuild
-from quorate.host.deadline import Deadline, DeadlineExceeded, check_deadline
+from quorate.data.reasons.symmetry import StoredWithoutSymmetry
+from quorate.host.deadline import Deadline, DeadlineExceeded, WorkLimit, WorkLimitExceeded, check_deadline
 from quorate.language.loading.finder import find_model
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.symmetry import reduction, smt_check
@@ -147,7 +148,56 @@ def test_cached_z3_result_does_not_change_whether_reduction_is_used(monkeypatch)
     """Regression test: a check printed a different trace after a disk-based search had cached z3's result."""
     assert check(Votes, properties=[]).symmetry.nodes
     monkeypatch.setattr(reduction, "MIN_STATES_FOR_SMT", 1_000)
+    monkeypatch.setattr(reduction, "EARLY_SMT_STEPS", 10)
     assert not check(Votes, properties=[]).symmetry.nodes
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("model", "nodes"), [(Votes, ("N",)), (First, ())])
+def test_the_early_attempt_needs_no_time_and_is_cached(model, nodes, monkeypatch, tmp_path):
+    monkeypatch.setattr(reduction, "MIN_STATES_FOR_SMT", 1_000)
+    monkeypatch.setattr(reduction, "MIN_SMT_SECONDS", 0.0)
+    monkeypatch.setattr(reduction, "SMT_TIME_FRACTION", 0.0)
+    cold = check(model, properties=[], cache_dir=tmp_path)
+    assert cold.symmetry.nodes == nodes
+    assert cold.states == check(model, properties=[], symmetry=False).states
+    monkeypatch.delattr(smt_check, "prove_symmetric")
+    assert check(model, properties=[], cache_dir=tmp_path).symmetry == cold.symmetry
+
+
+@pytest.mark.slow
+def test_the_work_of_a_symmetry_proof_repeats_and_is_limited():
+    system = ModelBuild(Votes(), None).system()
+
+    def steps_used(limit):
+        work = WorkLimit(limit)
+        assert smt_check.prove_symmetric(system, system.actions[0], system.actions[0].choices[0].domain.type, 0.0, work)
+        return limit - work.steps_left
+
+    steps = steps_used(100_000)
+    assert steps_used(100_000) == steps
+    with pytest.raises(WorkLimitExceeded):
+        steps_used(steps - 10)
+
+
+def test_a_browser_does_not_import_z3(monkeypatch):
+    monkeypatch.setattr(reduction, "CAN_USE_SMT", False)
+    monkeypatch.delattr(smt_check, "prove_symmetric")
+    assert [entry.part for entry in check(Votes, properties=[]).symmetry.breaks] == ["elect"]
+
+
+@pytest.mark.slow
+def test_a_search_that_was_stored_without_reduction_resumes_without_it(monkeypatch, tmp_path):
+    """An earlier release, or a slower machine, may have missed a symmetry."""
+    options = {"properties": ["all_had_a_turn"], "store": tmp_path / "levels"}
+    with monkeypatch.context() as earlier:
+        earlier.setattr(reduction, "MIN_PERMUTATIONS", 7)
+        assert not check(Relay, max_depth=2, **options).symmetry.nodes
+    resumed = check(Relay, max_depth=3, resume=True, **options)
+    assert resumed.symmetry.why_not == StoredWithoutSymmetry()
+    fresh = check(Relay, properties=["all_had_a_turn"], max_depth=3)
+    assert fresh.symmetry.nodes == ("N",)
+    assert resumed.symmetry.kept == resumed.states.distinct == fresh.states.distinct
 
 
 @pytest.mark.parametrize("what", ["its share of the search", "Ctrl-C"])

@@ -9,22 +9,28 @@ import z3
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
-from quorate.host.deadline import Deadline
+from quorate.host.deadline import Deadline, WorkLimit, WorkLimitExceeded
+from quorate.host.interrupt import call_abortably
 from quorate.language.types import BagType, MapType, NodeType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.search.symmetry.permutations import symmetric_node_types, transposed_ranks
 from quorate.smt.collections import add_element
+from quorate.smt.contexts import new_z3_context
 from quorate.smt.solving import check_sat
 from quorate.smt.statements import encode_action, evaluate_property
 from quorate.smt.terms import BoolTerm, and_, bool_ite, implies, int_eq, int_ite, not_, or_, to_z3_bool
 from quorate.smt.type_encodings import SymbolFactory, encoder_for, fit_to_type
 from quorate.smt.values import BoundedSequence, CannotEncode, Maybe, TaggedUnion, Value, merge
 
+RLIMIT_PER_STEP = 100
+"""The units of z3's resource limit that take about as long as one step of encoding."""
+
 
 def prove_symmetric(
     system: ir.System, part: ir.ActionIR | ir.PropertyIR, node: NodeType, seconds: float, deadline: Deadline
 ) -> bool:
     """Return True if z3 proves, within `seconds` per query, that an action or property commutes with each adjacent
-    transposition of a node type, and so with all permutations. Raises if the deadline expires."""
+    transposition of a node type, and so with all permutations. Raises if the deadline expires. A `WorkLimit` as the
+    deadline replaces `seconds`, and makes the outcome the same on every machine."""
     sites = {n.site for loop in walk_ir(part) if isinstance(loop, ir.For) for n in walk_ir(loop) if _is_within_guard(n)}
     if len(sites) > 1:
         # Node order could decide which bound prunes a step, and each bound is counted separately.
@@ -79,10 +85,28 @@ def _prove_commutes(
         ]
         faults = [_any_fault(errors) for _, errors in values]
         claims = [_iff(*faults), or_(faults[0], _iff(values[0][0], values[1][0]))]
+    assertions = list(map(to_z3_bool, (*unknowns.constraints, premise, not_(and_(*claims)))))
+    if isinstance(deadline, WorkLimit):
+        return _is_unsat_within(assertions, deadline)
     solver = z3.SolverFor("QF_FD")
-    solver.add(*map(to_z3_bool, unknowns.constraints), to_z3_bool(premise), to_z3_bool(not_(and_(*claims))))
+    solver.add(*assertions)
     proved: bool = check_sat(solver, deadline, max_time=seconds) == z3.unsat
     return proved
+
+
+def _is_unsat_within(assertions: Sequence[Any], work: WorkLimit) -> bool:
+    """Decide a query, and charge z3's resource count to `work`. Raises WorkLimitExceeded."""
+    # A fresh context makes z3's search independent of earlier queries.
+    context = new_z3_context()
+    solver = z3.SolverFor("QF_FD", ctx=context)
+    # An rlimit of 0 means no limit. z3 would swallow Ctrl-C.
+    solver.set(rlimit=max(1, work.steps_left * RLIMIT_PER_STEP), ctrl_c=False)
+    solver.add(z3.And(*assertions).translate(context))
+    answer = call_abortably(solver.check)
+    if answer == z3.unknown:
+        raise WorkLimitExceeded
+    work.steps_left -= solver.statistics().get_key_value("rlimit count") // RLIMIT_PER_STEP
+    return bool(answer == z3.unsat)
 
 
 def _iff(left: BoolTerm, right: BoolTerm) -> BoolTerm:

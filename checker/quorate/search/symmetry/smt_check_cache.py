@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 from quorate.compiler import ir
-from quorate.host.deadline import Deadline
+from quorate.host.deadline import Deadline, WorkLimit, WorkLimitExceeded
 from quorate.language.types import NodeType
 from quorate.search.symmetry.static_check import Asymmetries, ModelPart
 from quorate.smt.cache_key import solver_cache_entry
@@ -24,6 +26,31 @@ def recheck_asymmetries(
         culprit = next((part for part in parts if not _is_symmetric(system, cache_dir, part, node, deadline)), None)
         remaining[node] = {} if culprit is None else {culprit: parts[culprit]}
     return remaining
+
+
+def drop_provable_asymmetries(
+    system: ir.System, cache_dir: Path | None, suspects: Asymmetries, steps: int, interrupted: Callable[[], bool]
+) -> Asymmetries:
+    """Return each node type's suspects from the first that z3 does not prove symmetric, within `steps` of work in all.
+
+    The attempt is cached as a whole. Reusing single answers would save work, and so change the outcome.
+    """
+    question = [(node, list(parts)) for node, parts in suspects.items()]
+    entry = solver_cache_entry(cache_dir, "symmetry", steps, question, system.variables, system.sites)
+    counts: list[int] | None = entry.read_json()
+    if counts is None:
+        from quorate.search.symmetry.smt_check import prove_symmetric
+
+        work = WorkLimit(steps, interrupted)
+        counts = [0] * len(question)
+        with suppress(WorkLimitExceeded):
+            for number, (node, parts) in enumerate(question):
+                for part in parts:
+                    if not prove_symmetric(_restricted_to(system, part), part, node, QUERY_SECONDS, work):
+                        break
+                    counts[number] += 1
+        entry.write_json(counts)
+    return {node: dict(list(suspects[node].items())[count:]) for node, count in zip(suspects, counts, strict=True)}
 
 
 def _is_symmetric(
