@@ -143,6 +143,10 @@ QUANTIFIERS = {
         EVERY("self.x + 1 <= len(self.log) and self.log[self.x + 1 - 1] > 0"),
         EVERY("self.x <= len(self.log) and self.log[self.x - 1] > 0"),
     ),
+    "the previous index": (
+        EVERY("all(self.log[i - 1] <= self.log[i] for i in range(1, len(self.log)))"),
+        EVERY("all(self.log[i - 2] <= self.log[i] for i in range(len(self.log)))"),
+    ),
     "a tuple": (
         "e = (len(self.log), 0)\nrequire(self.log)\n" + EVERY("self.log[e[0] - 1] > 0"),
         "e = (len(self.log), 0)\n" + EVERY("self.log[e[0] - 1] > 0"),

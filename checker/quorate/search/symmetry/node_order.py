@@ -6,6 +6,7 @@ multisets, which includes a loop with independent iterations, and a quantifier t
 
 from __future__ import annotations
 
+import functools
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Any
@@ -14,6 +15,7 @@ from quorate.compiler import ir
 from quorate.compiler.ir_walk import locals_read, read_set, walk_ir
 from quorate.compiler.list_uses import ListUses
 from quorate.compiler.lowering.loop_order import LoopOrder, excluded_values, is_local
+from quorate.compiler.speculation_safety import may_fail
 from quorate.data.reasons.symmetry import AsymmetryKind
 from quorate.language.types import Type
 from quorate.search.symmetry.partial_expressions import PartialityAnalysis
@@ -25,11 +27,14 @@ class NodeOrder(ListUses):
     def __init__(self, part: ir.ActionIR | ir.PropertyIR, variables: Sequence[tuple[str, Type]]) -> None:
         super().__init__(part)
         self.part, self.variables = part, variables
-        self.partiality = PartialityAnalysis(part)
         self._binders: dict[int, list[Any]] = defaultdict(list)
         for node in walk_ir(part):
             if isinstance(node, ir.Assign | ir.For | ir.Loop | ir.Choice):
                 self._binders[node.slot].append(node)
+
+    @functools.cached_property
+    def partiality(self) -> PartialityAnalysis:
+        return PartialityAnalysis(self.part)
 
     def loop_dependence(self, loop: ir.For) -> AsymmetryKind | None:
         """Return the reason why the order of a loop may matter, or None if it cannot."""
@@ -39,7 +44,9 @@ class NodeOrder(ListUses):
         return order.order_dependence(multisets, self._excluded_from(loop.domain))
 
     def _loop_order(self, loop: ir.For) -> LoopOrder:
-        return LoopOrder(loop, self.part, self.variables, self.partiality.has_failing_node)
+        return LoopOrder(
+            loop, self.part, self.variables, lambda code: may_fail(code) and self.partiality.has_failing_node(code)
+        )
 
     def _carriers(self, node: Any, parent: Any) -> list[Any] | None:
         match parent:

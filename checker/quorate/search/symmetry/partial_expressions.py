@@ -216,7 +216,8 @@ class PartialityAnalysis:
             elif (
                 isinstance(expr, ir.Operate) and expr.operator == "len" and isinstance(expr.arguments[0].type, SeqType)
             ):
-                facts.add(("position", ir.Local(loop.domain.type, loop.slot), expr.arguments[0]))
+                index = ir.Local(loop.domain.type, loop.slot)
+                facts |= {(kind, index, expr.arguments[0]) for kind in ("position", "count")}
         return frozenset(facts)
 
     def normalize(self, node: Any) -> Any:
