@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import itertools
 from collections import Counter
-from collections.abc import Callable, Container, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Sequence
 from typing import Any, assert_never
 
 from quorate.compiler import ir
@@ -137,7 +137,7 @@ class LoopOrder:
         # The keys (i, a) and (b, i) of two iterations can be equal, so the loop variable must have a common position.
         return bool(set.intersection(*positions))
 
-    def _positions_of(self, keys: Sequence[Any], others: Container[Any] = ()) -> Iterator[tuple[int, ...]]:
+    def _positions_of(self, keys: Sequence[Any], others: Collection[Any] = ()) -> Iterator[tuple[int, ...]]:
         """Yield the index of each key that is the loop variable or one of `others`, followed by the field indexes if it
         is in a record."""
         for index, key in enumerate(keys):

@@ -140,7 +140,7 @@ class PartialityAnalysis:
                 fits = measured == sequence or ("count", count, sequence) in facts
                 return fits and self._min_size(measured, facts) > 0
             case ir.Operate(_, "sub", (count, ir.Const(_, 1))) if ("count", count, sequence) in facts:
-                return bool(count.type.lo > 0)
+                return isinstance(count.type, IntType) and count.type.lo > 0
         return ("position", key, sequence) in facts
 
     def _has_iteration(self, loop: ir.Loop, facts: PathFacts) -> bool:
@@ -166,7 +166,7 @@ class PartialityAnalysis:
                 built = 1
             case _:
                 built = 0
-        return max([built, *(n + 1 for kind, subject, n in facts if kind == "longer" and subject == collection)])
+        return max([built, *(int(n) + 1 for kind, subject, n in facts if kind == "longer" and subject == collection)])
 
     # -- deriving facts
 
