@@ -7,7 +7,22 @@ import sys
 
 import pytest
 
-from quorate import Int, Map, Message, Model, Network, Node, Option, action, check, invariant, require
+from quorate import (
+    Int,
+    Map,
+    Message,
+    Model,
+    Network,
+    Node,
+    Option,
+    Param,
+    Record,
+    Set,
+    action,
+    check,
+    invariant,
+    require,
+)
 from quorate.codegen.llvm.jit import backend
 from quorate.search.symmetry import canonical_codegen, reduction
 
@@ -92,6 +107,28 @@ class Notes(Model):
 def test_relations_in_wide_messages_up_to_isomorphism():
     """The 2**9 relations on 3 nodes form 104 isomorphism classes (OEIS A000595)."""
     result = check(Notes, deadlock=True)
+    assert (result.states.distinct, result.symmetry.kept) == (2**9, 104)
+
+
+class Links(Model):
+    """Relations as a bitset, whose elements come and go. `labels` decides how its signatures are computed."""
+
+    labels = Param(1)
+    N = Node(3)
+    Link = Record(src=N, dst=N, label=Int(1, labels))
+    links = Set(Link, init=set())
+    # This variable shares a word with the last elements of a wide set.
+    nobody = Option(N, init=None)
+
+    @action(i=N, j=N)
+    def toggle(self, i, j):
+        self.links ^= {self.Link(src=i, dst=j, label=self.labels)}
+
+
+@pytest.mark.parametrize("labels", [1, 7, 21, 22, 200])
+def test_relations_in_bitsets_of_every_size_up_to_isomorphism(labels):
+    """The sizes cover a table per byte, up to 21 labels, and a running sum. The counts are those of `Notes`."""
+    result = check(Links(labels=labels), deadlock=True)
     assert (result.states.distinct, result.symmetry.kept) == (2**9, 104)
 
 

@@ -32,7 +32,7 @@ CHUNK_STATES = 1024
 def row_words(words: int, columns: Sequence[int]) -> int:
     """Return the width of new rows with these columns, for states of `words` words."""
     wanted = math.ceil(len(columns) * (1 + SPARE_FRACTION) / 8)
-    return min(words, max(wanted, words // MAX_SHRINKAGE))
+    return min(words, max(wanted, math.ceil(words / MAX_SHRINKAGE)))
 
 
 def nonzero_bytes(bits: Iterable[int]) -> list[int]:
