@@ -120,6 +120,7 @@ class ScenarioRestriction:
             cuts=self._translate_cuts(result.cuts),
             coverage=tuple(point for point in result.coverage if point.span.path != self.source_path),
             growth=tuple(growth for growth in result.growth if growth.variable != self.prefix),
+            advice=None,
             unchanged=tuple(name for name in result.unchanged if name != self.prefix),
             suspicions=tuple(warning for warning in result.python_warnings if warning.code != "Q911"),
             symmetry=None if result.symmetry is None else replace(result.symmetry, why_not=ScenarioMayNameNodes()),

@@ -17,6 +17,7 @@ from quorate.data.reasons.advice import (
     describe_note,
 )
 from quorate.data.reasons.inconclusive import OnlySimulated
+from quorate.data.reasons.size_advice import describe_size_advice
 from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
@@ -260,8 +261,8 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
     elif result.properties:
         write_property_groups(page, result.properties, verbose=verbose)
     lines = scope_lines(result, page.width - 2)
-    if result.walks is None and isinstance(result.verdict, Inconclusive):
-        # The model cannot bound a variable that the database generated.
+    if result.walks is None and isinstance(result.verdict, Inconclusive) and result.advice is None:
+        # The model cannot shrink a variable that the database generated.
         declared = (growth for growth in result.growth if growth.label == growth.variable)
         largest = max(declared, key=lambda growth: growth.values[-1], default=None)
         if largest is not None and largest.values[-1] > 1:
@@ -270,6 +271,10 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
         page.blank()
     for line in lines:
         page.line(line, indent=2, hang=2)
+    if result.advice is not None:
+        page.blank()
+        for line in describe_size_advice(result.advice).split("\n"):
+            page.line(printable(line), indent=2, hang=0, wraps=not line.startswith(" "))
 
 
 def _write_statistics_line(page: TextPage, result: CheckResult) -> None:

@@ -7,6 +7,7 @@ from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import Diagnostic, join_names
 from quorate.data.fieldless import Fieldless
+from quorate.data.reasons.size_advice import GUIDE
 
 # -- suggested commands
 
@@ -89,7 +90,7 @@ class SuggestInvariant:
 
 @dataclass(frozen=True)
 class LargestVariable:
-    """The variable with the most distinct values, which dominates the size of the state space."""
+    """The variable with the most distinct values in a sample of the deepest states."""
 
     variable: str
 
@@ -170,7 +171,7 @@ def describe_note(note: AdviceNote) -> str:
         case SuggestInvariant(variable):
             return EXAMPLE_INVARIANT.format(variable)
         case LargestVariable(variable):
-            return f"{variable} has the most distinct values; bound it to shrink the state space"
+            return f"{variable} has the most distinct values. To shrink the state space, see {GUIDE}"
         case TemporalNotSimulated(properties):
             return f"Not checked: {join_names(properties)} (temporal properties need `quorate check`)"
         case SuggestProve():

@@ -12,6 +12,7 @@ from markupsafe import Markup
 from quorate.data.errors import join_names
 from quorate.data.reasons.advice import AdviceNote, describe_note
 from quorate.data.reasons.inconclusive import StoppedAtFault, StoppedAtViolation
+from quorate.data.reasons.size_advice import describe_size_advice
 from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import CheckResult, PropertyResult, action_labels
 from quorate.data.trace import Trace
@@ -117,6 +118,7 @@ def check_to_html(
             *reduction_lines(result),
             *describe_uncaught_errors(result.uncaught_errors),
             *(printable(describe_note(note)) for note in notes),
+            *([printable(" ".join(describe_size_advice(result.advice).split()))] if result.advice else []),
         ],
         warnings=[printable(warning) for warning in result.warnings],
         facts=_statistics_rows(result),
