@@ -68,12 +68,6 @@ class CompleteSearch:
     is_bounded: bool
 
 
-class ProofNotice(str):
-    """A progress message of a proof that reports a finding, and so should stay on the screen."""
-
-    __slots__ = ()
-
-
 @dataclass(frozen=True)
 class IncompleteUses:
     """A property whose proof needed the `missing` lemmas besides those that its `uses` lists."""

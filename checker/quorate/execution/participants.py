@@ -16,7 +16,6 @@ from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import RECIPIENT_FIELDS, Fault, StatePath, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
 from quorate.execution.bound_counters import bound_counters
-from quorate.execution.divergence.compare import with_divergence_from_base
 from quorate.execution.explain_violation import with_explanation
 from quorate.execution.loss_steps import is_own_loss_step
 from quorate.execution.message_effects import ignored_deliveries, messages_in_transit, messages_read, rejected_messages
@@ -123,7 +122,11 @@ class Participants:
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
         trace = with_explanation(trace, reason, self._model, run.states)
         trace = self._with_causes(with_property_info(trace, self._model), run)
-        trace = with_divergence_from_base(trace, self._model)
+        if self._model._known_bug is not None:
+            # Imported lazily because few models are broken variants.
+            from quorate.execution.divergence.compare import with_divergence_from_base
+
+            trace = with_divergence_from_base(trace, self._model)
         return replace(trace, decided_by=tuple(map(self._in_data_form, trace.decided_by)))
 
     def _in_data_form(self, path: StatePath) -> StatePath:

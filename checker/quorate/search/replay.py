@@ -18,7 +18,6 @@ from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault, violated_constraint
 from quorate.execution.explain_property import explain_property
-from quorate.execution.explain_step import attempt_step
 from quorate.execution.native_run import Execution
 from quorate.execution.participants import Participants
 from quorate.execution.reason import Reason
@@ -35,6 +34,9 @@ from quorate.search.results import ExploredSpace
 
 def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Property] = ()) -> Fault | None:
     """Return the first runtime error in a step of action `name`, or in a constraint or step invariant on that step."""
+    # Imported lazily because most counterexamples end without an error.
+    from quorate.execution.explain_step import attempt_step
+
     for action in model._meta.actions:
         if action.name == name:
             for arguments, before in model._interpreter.choices(action, old):

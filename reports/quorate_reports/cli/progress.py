@@ -8,8 +8,7 @@ from collections.abc import Callable
 from typing import TextIO
 
 from quorate.data.nouns import pluralize
-from quorate.data.obligations import ProofNotice
-from quorate.data.results import Progress, Walks
+from quorate.data.results import Progress, ProofNotice, Walks
 from quorate.host.console import enable_ansi_escapes
 from quorate_reports.text.wording import format_bytes, format_duration, format_rate, format_walks
 

@@ -18,8 +18,7 @@ from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.data.nouns import pluralize
-from quorate.data.obligations import ProofNotice
-from quorate.data.results import Progress
+from quorate.data.results import Progress, ProofNotice
 from quorate_reports.cli.progress import StatusLine
 from quorate_reports.commands.suite.table import outcome_mark, outcome_style
 from quorate_reports.commands.suite.text import SuiteTextWriter

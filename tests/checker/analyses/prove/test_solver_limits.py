@@ -8,8 +8,8 @@ from quorate.analyses.prove.parameterized import query_solver
 from quorate.analyses.prove.parameterized.validation.samples import InstanceSampler
 from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
-from quorate.data.obligations import ProofNotice
 from quorate.data.reasons.unproved import StepLimitReached
+from quorate.data.results import ProofNotice
 
 
 class Lock(Model):
