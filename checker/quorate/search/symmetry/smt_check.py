@@ -70,6 +70,8 @@ def _prove_commutes(
         kinds = [choice.domain.type for choice in part.choices]
         choices = zip(kinds, original.choices, swapped.choices, strict=True)
         premise = and_(*(encoder_for(kind).equal(transpose_value(kind, a, node, first), b) for kind, a, b in choices))
+        # Equality ignores the payload of a None, but a payload outside its type would disable one of the steps.
+        premise = and_(premise, original.well_typed, swapped.well_typed)
         results = zip((kind for _, kind in system.variables), permute(original.after), swapped.after, strict=True)
         claims = [
             _iff(original.enabled, swapped.enabled),
