@@ -97,6 +97,10 @@ LISTS = {
         "terms = []\nfor k in self.others(a): terms.append(self.term[k] + 1)\nself.x = max(terms) % 3",
         "terms = []\nfor k in self.others(a): terms.append(self.term[k] + len(terms))\nself.x = max(terms) % 3",
     ),
+    "a list that loses duplicates": (
+        "terms = []\nfor k in self.N: terms.append(self.term[k])\nself.x = len(set(terms)) % 3",
+        "terms = []\nfor k in self.N: terms = list(set(terms)) + [self.term[k]]\nself.x = len(terms) % 3",
+    ),
     "a list or None": (
         f"terms = {TERMS} if self.log else None\nif terms is not None: self.x = terms.count(1)",
         f"terms = {TERMS} if self.log else None\nif terms is not None: self.x = terms[0]",
@@ -185,8 +189,8 @@ WITH_MESSAGES = {
         f"for k in self.N:\n if k != a: {ASKS('1 // self.term[k]')}",
     ),
     "a constant guard": (
-        "for k in self.N:\n require(self.x < 2)\n self.term[k] = 2 // (2 - self.x) % 2",
-        "for k in self.N:\n if k == a: require(self.x < 2)\n self.term[k] = 2 // (2 - self.x) % 2",
+        "ok = self.x < 2\nfor k in self.N:\n require(ok)\n self.term[k] = 2 // (2 - self.x) % 2",
+        "ok = self.x < 2\nfor k in self.N:\n if k == a: require(ok)\n self.term[k] = 2 // (2 - self.x) % 2",
     ),
 }
 GROUPS = {
@@ -229,6 +233,14 @@ def test_the_twin_is_asymmetric(load, source, symmetric, twin):
     system = compile_model(load(source, twin))
     [(node, [part])] = find_asymmetries(system).items()
     assert not prove_symmetric(system, part, node, 60.0, Deadline())
+
+
+@pytest.mark.slow
+def test_z3_proves_an_action_with_an_optional_argument_symmetric(load):
+    system = compile_model(load(MODEL))
+    [node] = find_asymmetries(system)
+    [choose] = [action for action in system.actions if action.name == "choose"]
+    assert prove_symmetric(system, choose, node, 60.0, Deadline())
 
 
 @pytest.mark.slow

@@ -65,14 +65,14 @@ class LoopOrder:
         return (outcomes - {"assert"}) | ({"fault"} if fails or "assert" in outcomes else set())
 
     def _leading_condition(self, body: Sequence[ir.Statement]) -> ir.Expr | None:
-        """Return the condition of a guard that precedes every other abort, if it has one value throughout the loop.
+        """Return the local that a guard tests before every other abort, if it has one value throughout the loop.
 
         If it is false, only this guard can abort the step, so the analysis may assume that it is true. The bound
         `late=` puts such a guard before each `send`.
         """
         match list(itertools.dropwhile(lambda statement: not self._abort_outcomes(statement), body)):
-            case [ir.Guard(_, condition), *_] if not self._is_loop_variant(condition) and not self.may_fail(condition):
-                return condition
+            case [ir.Guard(_, ir.Local() as flag), *_] if flag.slot not in self.varying_slots:
+                return flag
             case [ir.Branch(condition, inner, ())] if not self._abort_outcomes(condition):
                 return self._leading_condition(inner)
             case [ir.Block(_, inner)]:
@@ -295,5 +295,8 @@ def _fold_operator(value: ir.Expr, is_accumulator: Callable[[ir.Expr], bool]) ->
 
 
 def _strip_conversions(value: ir.Expr) -> ir.Expr:
+    """Remove the conversions that preserve a value. One between a list and a set drops duplicates or the order."""
     inner = conversion_operand(value)
-    return value if inner is None else _strip_conversions(inner)
+    if inner is None or (isinstance(value, ir.Fold) and type(inner.type) is not type(value.type)):
+        return value
+    return _strip_conversions(inner)
