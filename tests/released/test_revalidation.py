@@ -1,6 +1,6 @@
 """A search of an earlier release resumes only if it missed no runtime error, and its symmetry reduction was sound.
 
-Regression: the resume key was unchanged, so `--resume` repeated the wrong *holds* of version 1.1.0.
+Regression: the resume key was unchanged, so `--resume` repeated the wrong *holds* of versions 1.1.0 and 1.3.0.
 """
 
 import json
@@ -19,6 +19,7 @@ from quorate.search.symmetry.static_check import find_asymmetries
 pytestmark = pytest.mark.never_sampled
 
 STORED = Path(__file__).with_name("missed_errors")
+REDUCED = Path(__file__).with_name("false_symmetry")
 REFUSED = {
     "FailingAction": "failing step at depth 4",
     "FailingInvariant": "row_is_complete incorrectly at depth 4",
@@ -31,15 +32,15 @@ REFUSED = {
 }
 
 
-def unpack(name, folder):
-    """Extract the search that 1.1.0 stored into `folder`, and return its model."""
-    with tarfile.open(STORED / "stored.tar.xz") as archive:
+def unpack(name, folder, stored=STORED):
+    """Extract the search that an earlier release stored into `folder`, and return its model."""
+    with tarfile.open(stored / "stored.tar.xz") as archive:
         for member in archive:
             path = Path(member.name)
             if path.parent.name == name:
                 (folder / path.name).write_bytes(archive.extractfile(member).read())
-    assert json.loads((folder / "search.json").read_text())["format"] == 4
-    return find_model(f"{STORED / 'models.py'}:{name}")()
+    assert json.loads((folder / "search.json").read_text())["format"] == {STORED: 4, REDUCED: 5}[stored]
+    return find_model(f"{stored / 'models.py'}:{name}")()
 
 
 def contents(folder):
@@ -65,8 +66,30 @@ def test_correct_search_resumes_and_is_revalidated_once(name, tmp_path, monkeypa
     resumed = quorate.check(model, store=tmp_path, resume=True)
     resumed.assert_holds()
     assert resumed.levels == quorate.check(model).levels
-    monkeypatch.delattr(revalidation, "revalidate_level")
+    monkeypatch.setattr(revalidation, "revalidate_level", None)
     quorate.check(model, store=tmp_path, resume=True).assert_holds()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["StaleFact", "FailingDefault"])
+def test_false_symmetry_of_1_3_0_is_refused_and_kept(name, tmp_path):
+    model = unpack(name, tmp_path, REDUCED)
+    before = contents(tmp_path)
+    with pytest.raises(UsageError, match=r"before an upgrade.*step may be asymmetric"):
+        quorate.check(model, store=tmp_path, resume=True)
+    assert contents(tmp_path) == before
+    assert quorate.check(model).verdict.name != "holds"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "needs_z3"), [("FreshFact", False), ("HarmlessWrite", True), ("EqualTies", True)])
+def test_true_symmetry_of_1_3_0_resumes(name, needs_z3, tmp_path):
+    model = unpack(name, tmp_path, REDUCED)
+    assert any(find_asymmetries(compile_model(model)).values()) == needs_z3
+    resumed = quorate.check(model, store=tmp_path, resume=True)
+    resumed.assert_holds()
+    assert resumed.symmetry.nodes == ("N",)
+    assert resumed.levels == quorate.check(model).levels
 
 
 @pytest.mark.slow

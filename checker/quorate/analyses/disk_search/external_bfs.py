@@ -76,7 +76,7 @@ class ExternalBFS(StoredLevels):
     def run(self) -> None:
         """Start or resume the search. It ends and raises like `BreadthFirstSearch.run`, and may also raise OSError, or
         UsageError if an earlier release stored a wrong result."""
-        if self.folder.revalidate_from is not None:
+        if self.folder.is_resumed:
             self._revalidate(self.folder.revalidate_from)
         try:
             while not self.checkpoint.is_over:
@@ -95,14 +95,15 @@ class ExternalBFS(StoredLevels):
             self.folder.remove_orphans(self.checkpoint)
             self._save_checkpoint()
 
-    def _revalidate(self, first_level: int) -> None:
-        """Check the levels that an earlier release stored. Like the search, this can resume after any level."""
+    def _revalidate(self, first_level: int | None) -> None:
+        """Check the stored symmetry, and any levels from `first_level`. This too can resume after any level."""
         # Few searches get here, so the module is imported lazily.
         from quorate.analyses.disk_search.revalidation import revalidate_level, revalidate_symmetry
 
         try:
-            if first_level == 0:
-                revalidate_symmetry(self, Deadline(None, self.interrupted))
+            revalidate_symmetry(self, Deadline(None, self.interrupted))
+            if first_level is None:
+                return
             for level in range(first_level, len(self.checkpoint.levels)):
                 self._check_limits()
                 self._optimize_if_long()

@@ -1,8 +1,8 @@
-"""Revalidation of a search that was stored before version 1.2.0.
+"""Revalidation of a stored search, for wrong results of earlier releases that the resume key does not show.
 
-Those releases missed some runtime errors, and accepted some asymmetric loops as symmetric. The resume key describes the
-model's source, so it does not show this. Only the stored states show whether such an error occurs: most transactions
-contain a statement that could raise one.
+Releases up to 1.3.0 accepted some asymmetric code as symmetric, so every resumed search proves its symmetry again.
+Releases before 1.2.0 also missed some runtime errors. Only the stored states show whether such an error occurs: most
+transactions contain a statement that could raise one.
 """
 
 from __future__ import annotations
@@ -15,8 +15,10 @@ from quorate.codegen.kernel_abi import ExpansionStop
 from quorate.data.errors import UsageError
 from quorate.data.property_kinds import ViolationKind
 from quorate.host.deadline import Deadline
-from quorate.search.symmetry.smt_check_cache import recheck_asymmetries
 from quorate.search.symmetry.static_check import find_asymmetries
+
+REVALIDATION_SECONDS = 60.0
+"""z3's time limit for one query. It is far above that of a new search, so that a busy machine refuses no valid one."""
 
 
 def revalidate_symmetry(search: StoredLevels, deadline: Deadline) -> None:
@@ -25,13 +27,14 @@ def revalidate_symmetry(search: StoredLevels, deadline: Deadline) -> None:
         return
     system = search.kernel.system
     asymmetries = find_asymmetries(system)
-    suspects = {node: asymmetries[node] for node in search.config.symmetric}
-    unproved = recheck_asymmetries(system, search.symmetry_finder.cache_dir, suspects, deadline)
-    for node, parts in unproved.items():
-        for part in parts:
-            raise _refusal(
-                search, f"it used symmetry reduction, but {part.name} may be asymmetric in {node.describe()}"
-            )
+    for node in search.config.symmetric:
+        for part in asymmetries[node]:
+            # z3 is slow to load. Its cached answers are not used, because they include timeouts.
+            from quorate.search.symmetry.smt_check import prove_symmetric
+
+            if not prove_symmetric(system, part, node, REVALIDATION_SECONDS, deadline):
+                reason = f"it used symmetry reduction, but {part.name} may be asymmetric in {node.describe()}"
+                raise _refusal(search, reason)
 
 
 def revalidate_level(search: StoredLevels, level: int) -> None:

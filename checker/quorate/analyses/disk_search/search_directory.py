@@ -60,6 +60,7 @@ class SearchDirectory:
         except BaseException:
             self.close()
             raise
+        self.is_resumed = self.metadata is not None
 
     def _reject_foreign_files(self) -> None:
         """Raise UsageError if the directory is neither empty nor marked as a search directory by its lock file."""
