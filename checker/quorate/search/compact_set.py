@@ -205,6 +205,9 @@ class CompactSet:
         width = row_words(self.words, columns)
         table = VisitedSet(compile_visited_set(width, self._cache_dir), width)
         table.capacity = min(table.capacity, self._max_states or table.capacity)
+        # Under a limit on address space, the old table leaves little room. Narrower rows must not lower the capacity.
+        if table.capacity < (tree.capacity if width < tree.words else tree.count):
+            raise MemoryError("no address space is left for a copy of the states")
         row_format = RowFormat(table, base, columns, self._cache_dir)
         for address, count in chunks:
             fits = row_format.shrink(address, count)

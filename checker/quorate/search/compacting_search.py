@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, cast
 
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import Job
+from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.search.batches import Batches, ExpanderThread, SuccessorBatch
 from quorate.search.bfs import BreadthFirstSearch
@@ -20,6 +21,8 @@ if TYPE_CHECKING:
 
 MIN_BYTES_TO_COMPACT = 32 << 20
 """The size of the stored states from which compaction saves more time than compiling its code takes."""
+SCAN_STATES = 1 << 16
+"""The most states that are restored at a time for a property. The new states of a block usually fit."""
 
 
 class _Window:
@@ -29,6 +32,7 @@ class _Window:
         self._store = store
         self._buffer = StateBuffer(store.words)
         self.filter_duplicates = store.filter_duplicates
+        self._loaded = range(0)
         self.states_address = 0
         """The address that state 0 would have, if the window reached back to it."""
 
@@ -37,7 +41,9 @@ class _Window:
         return self._store.count
 
     def load(self, first: int, end: int) -> None:
-        self.states_address = self._store.read(first, end, self._buffer) - 8 * self._store.words * first
+        if range(first, end) != self._loaded:
+            self.states_address = self._store.read(first, end, self._buffer) - 8 * self._store.words * first
+            self._loaded = range(first, end)
 
     def address(self, state_id: int) -> int:
         return self.states_address + 8 * self._store.words * state_id
@@ -66,6 +72,10 @@ class _CompactThread(ExpanderThread):
         self._recent_rows: dict[int, RecentStateCache] = {}
         """The duplicate filter for each width. Every table is wider than the previous one."""
         super().__init__(kernel, self._window, batches, canonicalizer, size)
+
+    @property
+    def memory_bytes(self) -> int:
+        return super().memory_bytes + 8 * self._compact.words * self.block_size
 
     def load_block(self, first: int, end: int) -> None:
         self._window.load(first, end)
@@ -113,14 +123,17 @@ class CompactingSearch(BreadthFirstSearch):
         if 2 * width > wide.words or not self._has_memory_for_copy(width):
             return
         self.expander.pause()
-        self._compact = CompactSet(wide, columns, self.kernel.cache_dir, self.limits.max_states)
-        self._new_states = _Window(self._compact)
-        self.store = cast("VisitedSet", self._compact)
+        try:
+            compact = CompactSet(wide, columns, self.kernel.cache_dir, self.limits.max_states)
+        except MemoryError:
+            return
+        self._compact, self.store = compact, cast("VisitedSet", compact)
+        wide.close()
+        self._new_states = _Window(compact)
         # The threads may have run ahead into this level. The new ones start it again, from the consumed counters.
         counters = self.expander.total_counters()
         self.expander = self._new_expander()
         self.expander.restore_counters(counters)
-        wide.close()
 
     def _has_memory_for_copy(self, width: int) -> bool:
         limit = self.limits.max_memory
@@ -128,11 +141,15 @@ class CompactingSearch(BreadthFirstSearch):
         return limit is None or needed <= limit
 
     def _insert_batch(self, batch: SuccessorBatch) -> None:
-        if self._compact is not None and batch.count:
-            assert isinstance(batch, _RowBatch)
-            if batch.format is None or batch.format.table is not self._compact.format.table:
-                self._convert_batch(batch, self._compact)
+        if self._compact is None:
+            super()._insert_batch(batch)
+            return
+        assert isinstance(batch, _RowBatch)
+        if batch.count and (batch.format is None or batch.format.table is not self._compact.format.table):
+            self._convert_batch(batch, self._compact)
         super()._insert_batch(batch)
+        # An idle batch would keep its table in memory after the rows are widened.
+        batch.format = None
 
     def _convert_batch(self, batch: _RowBatch, store: CompactSet) -> None:
         """Turn a batch of states, or of rows for an earlier table, into rows for the current table."""
@@ -148,11 +165,19 @@ class CompactingSearch(BreadthFirstSearch):
         assert fits
         store.format.table.hash_states(buffer, batch.count, hashes)
 
-    def _check_properties(self, first: int) -> bool:
-        if self._compact is not None and self.open_properties:
-            self._new_states.load(first, self._compact.count)
+    def _scan_property(self, index: int, first: int, end: int) -> tuple[int, int | None]:
+        if self._compact is None:
+            return super()._scan_property(index, first, end)
+        # The successors of one block, restored all at once, could exceed the memory limit many times over.
+        size = buffer_capacity(SCAN_STATES, self._compact.words)
+        for begin in range(first, end, size):
+            stop = min(end, begin + size)
+            self._new_states.load(begin, stop)
             self.job[Job.STORE] = self._new_states.states_address
-        return super()._check_properties(first)
+            state_id, site = super()._scan_property(index, begin, stop)
+            if state_id < stop:
+                return state_id, site
+        return end, None
 
     def state_arrays(self, first: int = 0, end: int | None = None) -> Iterator[tuple[int, int]]:
         if self._compact is None:

@@ -1,5 +1,6 @@
 """A search that stores only the varying bytes of its states has the results of one that stores whole states."""
 
+import weakref
 from dataclasses import replace
 from enum import Enum
 
@@ -7,7 +8,7 @@ import pytest
 
 from quorate import Int, Map, Model, Node, Param, Set, action, check, invariant, require, step_invariant
 from quorate.data.results import Seconds
-from quorate.search import batches, compact_set, compacting_search, expander, exploration
+from quorate.search import batches, compact_set, compacting_search, expander, exploration, visited_set
 from quorate.search.symmetry import reduction
 
 pytestmark = pytest.mark.never_sampled
@@ -45,6 +46,7 @@ class Marks(Model):
 def widths(monkeypatch):
     """Compact from the first level on, in small pieces. Return the widths of the tables that are created."""
     monkeypatch.setattr(compacting_search, "MIN_BYTES_TO_COMPACT", 1)
+    monkeypatch.setattr(compacting_search, "SCAN_STATES", 5)
     monkeypatch.setattr(compact_set, "MAX_SHRINKAGE", 64)
     monkeypatch.setattr(compact_set, "CHUNK_STATES", 7)
     monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
@@ -94,6 +96,53 @@ def test_results_equal_those_of_whole_states(fails, options, widths, monkeypatch
 def test_the_count_is_the_number_of_choices(widths):
     """Each of five levels chooses one of three peers and one of two marks, and no two executions meet."""
     assert check(Marks(), symmetry=False).states.distinct == sum(6**level for level in range(6))
+    assert widths
+
+
+@pytest.mark.slow
+def test_only_a_bounded_number_of_states_is_restored_at_a_time(widths, monkeypatch):
+    """A block of four states has 24 new successors."""
+    counts = []
+    reserve = compact_set.StateBuffer.reserve
+    monkeypatch.setattr(
+        compact_set.StateBuffer, "reserve", lambda self, count: counts.append(count) or reserve(self, count)
+    )
+    check(Marks(), symmetry=False, threads=1).assert_holds()
+    assert max(counts) == compact_set.CHUNK_STATES
+
+
+@pytest.mark.slow
+def test_a_consumed_batch_does_not_keep_a_replaced_table(widths, monkeypatch):
+    tables = weakref.WeakSet()
+    alive = []
+    extend = compact_set.CompactSet.extend
+
+    def extend_and_count(self, columns):
+        tables.add(self.format.table)
+        alive.append(len(tables))
+        extend(self, columns)
+
+    monkeypatch.setattr(compact_set.CompactSet, "extend", extend_and_count)
+    # The batch of the small levels is idle once the levels are large.
+    monkeypatch.setattr(expander, "MIN_PARALLEL_BLOCKS", 2)
+    check(Marks(), symmetry=False, threads=1).assert_holds()
+    assert len(widths) > 2
+    assert max(alive) == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("granted", [0, 100])
+def test_whole_states_are_kept_if_address_space_is_short(granted, widths, monkeypatch):
+    """As under `ulimit -v`, the first table gets most of the space, and later tables hold `granted` rows."""
+    reserve = visited_set._reserve
+
+    def reserve_the_rest(words, capacity):
+        if widths and not granted:
+            raise MemoryError
+        return reserve(words, granted if widths else capacity)
+
+    monkeypatch.setattr(visited_set, "_reserve", reserve_the_rest)
+    assert check(Marks(), symmetry=False).assert_holds().states.distinct == sum(6**level for level in range(6))
     assert widths
 
 
