@@ -36,10 +36,12 @@ def describe_size_advice(advice: SizeAdvice) -> str:
     match advice:
         case RecordedSenders(variables, handler, count):
             names = join_names(variables)
+            blanks = "Replace each ... with the value to count. " if "=..." in count else ""
             return (
                 f"{handler} records senders in {names} only to count them, and each subset of the senders is a "
                 f"separate state. Remove {names}, and count the messages in the network instead:\n"
                 f"    {count}\n"
+                f"{blanks}Adjust the count for any sender that {handler} ignores or that is recorded from the start. "
                 "This assumes that a node acts on having enough messages, not on their order or absence.\n"
                 f"Example: {GUIDE}#count-messages-in-the-network"
             )

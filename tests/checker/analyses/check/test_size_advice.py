@@ -12,7 +12,7 @@ import pytest
 from quorate import check
 from quorate.analyses.check.size_advice.message_patterns import find_message_pattern
 from quorate.compiler.build import ModelBuild
-from quorate.data.reasons.size_advice import GUIDE, RecordedSenders, RetainedMessages
+from quorate.data.reasons.size_advice import GUIDE, RecordedSenders, RetainedMessages, describe_size_advice
 from quorate.data.results import Growth
 from quorate.language.loading.finder import find_model
 
@@ -80,6 +80,28 @@ def pattern_in(model):
 
 
 FORGET = "\n    @action(p=Peer)\n    def forget(self, p):\n        {}\n"
+COUNT = "len(self.heard[p])"
+ON_WRITE = "(Write)\n    def on_write(self, m)"
+ON_ACK = "max(self.acked[m.src], m.number)\n"
+REWRITE = "        self.net.send(self.Write(dst=m.src, number={}))\n"
+FLAGS = edit(
+    edit(GREETING[0], "Set(Peer), init=set()", "Map(Peer, Bool()), init=False"), ".add(m.src)", "[m.src] = True"
+)
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        edit(GREETING[0], COUNT, "sum(q in self.heard[p] for q in self.Peer)"),
+        edit(GREETING[0], COUNT, "2 * sum(1 for q in self.heard[p])"),
+        edit(FLAGS, COUNT, "sum(self.heard[p].values())"),
+        edit(FLAGS, COUNT, "len([flag for flag in self.heard[p].values() if flag])"),
+        edit(REPLICATION[0], ON_ACK, ON_ACK + REWRITE.format(0)),
+    ],
+    ids=["membership", "multiple", "sum of flags", "list of flags", "one retry"],
+)
+def test_other_spellings_match_a_pattern(load, source):
+    assert pattern_in(load(source)) is not None
 
 
 @pytest.mark.parametrize(
@@ -95,16 +117,38 @@ FORGET = "\n    @action(p=Peer)\n    def forget(self, p):\n        {}\n"
         REPLICATION[0] + INVARIANT.format("len(self.net) <= 24"),
         REPLICATION[0] + "\n    @receive(Ack)\n    def also_on_ack(self, m):\n        self.latest = m.number\n",
         REPLICATION[0] + "\n    @eventually\n    def ends(self):\n        return self.latest == 4\n",
-        edit(REPLICATION[0], "(Write)\n    def on_write(self, m)", "(Write, r=Replica)\n    def on_write(self, m, r)"),
+        edit(REPLICATION[0], ON_WRITE, "(Write, r=Replica)\n    def on_write(self, m, r)"),
         edit(REPLICATION[0], "self.latest < 4", "self.latest < 4 and len(self.net) < 9"),
+        edit(GREETING[0], COUNT, "len(self.heard[p] - {p})"),
+        edit(GREETING[0], COUNT, "sum(p in self.heard[q] for q in self.Peer)"),
+        edit(GREETING[0], COUNT, "sum(2 if self.ready[q] else 1 for q in self.heard[p])"),
+        edit(GREETING[0], COUNT, "sum(len(self.heard[q]) == 2 for q in self.Peer)"),
+        edit(GREETING[0], ">= 3", "> len(self.heard[m.src])"),
+        edit(REPLICATION[0], ON_WRITE, "(Write, r=Int(0, 2))\n    def on_write(self, m, r)"),
+        edit(REPLICATION[0], ON_ACK, ON_ACK + REWRITE.format(0) + REWRITE.format(1)),
     ],
     ids=[
         "inbox in property", "inbox reset", "message discarded", "identity read", "exact count", "not the sender",
         "bag", "network in property", "two handlers", "liveness", "broadcast", "network in guard",
+        "subset", "count of receivers", "weights", "nested exact count", "two counts", "numbered receivers", "flood",
     ],
 )  # fmt: skip
 def test_a_similar_model_matches_no_pattern(load, source):
     assert pattern_in(load(source)) is None
+
+
+def test_a_lossy_bag_is_not_suggested_if_its_deadlocks_would_be_reported(load):
+    model = load(REPLICATION[0] + INVARIANT.format("True"))
+    assert check(model, max_states=2000, deadlock=True).advice is None
+
+
+def test_the_advice_says_what_the_count_lacks(load):
+    """The loop variable must not hide the handler's argument, which fills the blank."""
+    source = edit(edit(GREETING[0], "src=Peer", "src=Peer, dst=Peer"), "src=p", "src=p, dst=p")
+    text = describe_size_advice(pattern_in(load(re.sub(r"\bp\b", "q", source))))
+    assert "sum(self.Hello(src=sender, dst=...) in self.net for sender in self.Peer)" in text
+    assert "Replace each ..." in text
+    assert "any sender that listen ignores or that is recorded from the start" in text
 
 
 def test_the_corpus_models_that_match_a_pattern():

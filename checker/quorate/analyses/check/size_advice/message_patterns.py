@@ -24,14 +24,15 @@ from quorate.data.reasons.size_advice import RecordedSenders, RetainedMessages, 
 from quorate.data.results import Growth
 from quorate.language.model import Model
 from quorate.language.size_hints import source_with_keywords
-from quorate.language.types import NetworkType, NodeType, RecordType, Type
+from quorate.language.types import BoolType, NetworkType, NodeType, RecordType, Type
 
 LATE = 1
 """The suggested bound on late messages."""
 
 
-def find_message_pattern(build: ModelBuild, growth: Sequence[Growth]) -> SizeAdvice | None:
-    """Return a pattern that involves a variable with at least half as many values as the one with the most."""
+def find_message_pattern(build: ModelBuild, growth: Sequence[Growth], *, deadlock: bool = False) -> SizeAdvice | None:
+    """Return a pattern that involves a variable with at least half as many values as the one with the most. With
+    `deadlock`, the edit must not add deadlocks."""
     system = build.system()
     most = max(row.values[-1] for row in growth)
     large = {row.variable for row in growth if 2 * row.values[-1] >= most > 1}
@@ -45,7 +46,8 @@ def find_message_pattern(build: ModelBuild, growth: Sequence[Growth]) -> SizeAdv
             continue
         if recorded := _recorded_senders(build.model, system, index, large):
             return recorded
-        if name in large and len(networks) == 1:
+        # A bag can become empty, whereas the handlers of a set stay enabled.
+        if name in large and len(networks) == 1 and not deadlock:
             return _retained_messages(build, system, index)
     return None
 
@@ -67,10 +69,10 @@ def _recorded_senders(model: Model, system: ir.System, network: int, large: set[
             inboxes = dict.fromkeys(filter(None, map(uses.inbox_of, walk_ir(action.body))))
             labels = [place_label(system, place) for place in inboxes if uses.is_only_counted(system, place)]
             if any(label.partition(".")[0] in large for label in labels):
-                fields = ", ".join(f"{name}={'q' if name == field else '...'}" for name in message.fields)
+                fields = ", ".join(f"{name}={'sender' if name == field else '...'}" for name in message.fields)
                 test = f"{_type_source(model, message)}({fields}) in self.{system.variables[network][0]}"
                 senders = _type_source(model, message.fields[field])
-                return RecordedSenders(tuple(labels), action.name, f"sum({test} for q in {senders})")
+                return RecordedSenders(tuple(labels), action.name, f"sum({test} for sender in {senders})")
     return None
 
 
@@ -123,10 +125,9 @@ class _SenderUses:
                     self.local_reads[slot, place] = self.reads(self.definitions[slot], place)
                 return self.local_reads[slot, place]
             case ir.Operate(_, "lt" | "le" | "gt" | "ge", operands):
-                values = map(self._resolve, operands)
-                return {
-                    "threshold" if _is_count(value) else use for value in values for use in self.reads(value, place)
-                }
+                thresholds = tuple(operand for operand in operands if not self._is_count(operand, place))
+                if len(thresholds) == 1:
+                    return {"threshold", *self.reads(thresholds, place)}
             case ir.Operate(_, "contains", (inbox, key)) | ir.Index(_, inbox, key) if place_of(
                 inbox
             ) == place and self._is_sender(key):
@@ -134,6 +135,30 @@ class _SenderUses:
             case ir.Variable() | ir.Field() | ir.Index() if place_of(node):
                 return {"other"} if overlaps(node, place) else self.reads(_keys(node), place)
         return {use for child in child_nodes(node) for use in self.reads(child, place)}
+
+    def _is_count(self, value: ir.Expr, place: Place) -> bool:
+        """Return True for a multiple of the number of entries in one inbox, in which all senders count equally."""
+        match self._resolve(value):
+            case ir.Operate(_, "mul", (ir.Const(), factor) | (factor, ir.Const())):
+                return self._is_count(factor, place)
+            case ir.Operate(_, "len" | "count", (collection, *_)):
+                items = self._resolve(collection)
+                is_list = isinstance(items, ir.Fold) and items.kind == "seq"
+                return self._visits_entries(items, place) if is_list else place_of(items) == place
+            case ir.Fold(_, "sum", _, ir.Const() | ir.Operate(_, "int")) as fold:
+                return self._visits_entries(fold, place)
+        return False
+
+    def _visits_entries(self, fold: Any, place: Place) -> bool:
+        """Return True if a comprehension iterates over an inbox, and uses a sender only to look up its entry."""
+        uses = 0
+        for node in walk_ir(fold):
+            match node:
+                case ir.Local(_, slot) if slot == fold.loops[0].slot:
+                    uses += 1
+                case ir.Operate(_, "contains", (inbox, key)) | ir.Index(_, inbox, key) if isinstance(key, ir.Local):
+                    uses -= key.slot == fold.loops[0].slot and place_of(self._resolve(inbox)) == place
+        return len(fold.loops) == 1 and uses == 0 and bool(self.reads(fold, place))
 
     def _resolve(self, value: ir.Expr) -> ir.Expr:
         if isinstance(value, ir.Local) and value.slot in self.definitions:
@@ -146,15 +171,6 @@ class _SenderUses:
             return False
         record = self._resolve(value.record)
         return isinstance(record, ir.Local) and record.slot == self.action.choices[0].slot
-
-
-def _is_count(value: ir.Expr) -> bool:
-    match value:
-        case ir.Operate(_, "len" | "count") | ir.Fold(_, "sum"):
-            return True
-        case ir.Operate(_, "mul", (ir.Const(), factor) | (factor, ir.Const())):
-            return _is_count(factor)
-    return False
 
 
 def _keys(node: ir.Expr) -> tuple[ir.Expr, ...]:
@@ -173,14 +189,15 @@ def _retained_messages(build: ModelBuild, system: ir.System, network: int) -> Re
     parts = (*others, *((action.choices[1:], action.body) for action in handlers))
     # Receiving removes a message from a bag, so nothing else may need it. Unfair loss would also break liveness.
     is_read = network in read_set((parts, system.properties, system.constraints))
-    is_broadcast = any(isinstance(choice.domain.type, NodeType) for action in handlers for choice in action.choices[1:])
-    handled = Counter(action.choices[0].domain.type.describe() for action in handlers)
+    # A further argument may select the receiver, which need not be a node.
+    is_broadcast = any(choice.domain.type != BoolType() for action in handlers for choice in action.choices[1:])
+    handled = Counter(map(_handled, handlers))
     if is_read or is_broadcast or set(handled.values()) != {1} or system.temporal:
         return None
     first_sends = max((max_additions(action, (network,)) for action in others), default=0)
-    # A handler replaces the message that it receives. If it runs repeatedly in one chain, this may be too small.
+    # A handler replaces the message that it receives. If it runs for several messages, this may be too small.
     extra_sends = sum(max(0, max_additions(action, (network,)) - 1) for action in handlers)
-    if first_sends + extra_sends == inf:
+    if first_sends + extra_sends == inf or _multiplies_messages(handlers, network):
         return None
     model = build.model
     name = system.variables[network][0]
@@ -194,3 +211,24 @@ def _retained_messages(build: ModelBuild, system: ir.System, network: int) -> Re
             return None
     keywords = {"duplicates": False, "loss": True, "capacity": capacity, "late": LATE}
     return RetainedMessages(name, source_with_keywords(type(model), name, "Network", keywords), errors)
+
+
+def _multiplies_messages(handlers: Sequence[ir.ActionIR], network: int) -> bool:
+    """Return True if a handler sends several messages that may lead to it again, so that no capacity may suffice."""
+
+    def triggers(sender: ir.ActionIR, receiver: ir.ActionIR) -> bool:
+        sent = (write.arguments[0] for write in _writes(sender, (network,)) if isinstance(write, ir.Update))
+        kinds = (message.value.type if isinstance(message, ir.Convert) else message.type for message in sent)
+        return any(not isinstance(kind, RecordType) or kind.describe() == _handled(receiver) for kind in kinds)
+
+    for start in handlers:
+        reached = [action for action in handlers if triggers(start, action)]
+        for sender in reached:
+            reached += [action for action in handlers if action not in reached and triggers(sender, action)]
+        if start in reached and max_additions(start, (network,)) > 1:
+            return True
+    return False
+
+
+def _handled(handler: ir.ActionIR) -> str:
+    return handler.choices[0].domain.type.describe()
