@@ -413,6 +413,21 @@ def test_len_of_a_map_of_options_is_reported_beside_a_counterexample(load, state
     assert ("Q913" in [warning.code for warning in result.python_warnings]) == is_warned
 
 
+def test_len_of_a_fifo_network_is_not_reported_as_constant(diagnose):
+    source = program("""
+        class Link(Model):
+            Peer = Node(2)
+            Ping = Message(src=Peer, dst=Peer)
+            net = Network(Ping, order="fifo", capacity=1)
+
+            @action(p=Peer, q=Peer)
+            def ping(self, p, q):
+                require(len(self.net) == 0)
+                self.net.send(self.Ping(src=p, dst=q))
+    """)
+    assert not diagnose(source)
+
+
 @pytest.mark.parametrize(("test", "is_enabled"), [("v in self.votes", False), ("v not in self.votes", True)])
 def test_the_hint_for_in_on_a_map_keeps_the_polarity(diagnose, load, test, is_enabled):
     source = program(POLL.replace("STATEMENT", f"require({test})").replace("CONDITION", "True"))
