@@ -10,6 +10,7 @@ import ast
 import enum
 import functools
 import numbers
+import os
 import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
@@ -220,10 +221,14 @@ def _imported_module(node: ast.ImportFrom, namespace: _Namespace) -> ModuleType 
     parts = tuple(filter(None, (node.module or "").split(".")))
     if node.level:
         parts = (*importer.parts[: -node.level], *parts)
+    if not parts:
+        return None
+    # Comparing the end of a string first is much faster than building the path of every loaded module.
+    endings = (parts[-1], os.path.join(parts[-1], "__init__"))  # noqa: PTH118
     files = {}
     for module in list(sys.modules.values()):
         file = getattr(module, "__dict__", {}).get("__file__")
-        if isinstance(file, str) and parts and parts[-1] in file and vars(module) is not namespace.values:
+        if isinstance(file, str) and file.rpartition(".")[0].endswith(endings) and vars(module) is not namespace.values:
             path = Path(file).absolute()
             if (path.parent if path.stem == "__init__" else path.with_suffix("")).parts[-len(parts) :] == parts:
                 files[len(set(path.parents) & set(importer.parents))] = module
