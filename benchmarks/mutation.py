@@ -1,8 +1,7 @@
 """Measures the mutation scores of the shipped models: `python benchmarks/mutation.py [MODEL …]`, as Markdown.
 
-`benchmarks/mutation-scores.md` is the output for all models. Each model is tested on a sample of mutants spread over
-its source, at the parameters in its `survivors/` file or else its defaults. That file also explains the instructive
-survivors. `quorate mutate MODEL` tests every mutant.
+Each model is tested on a sample of mutants spread over its source, at the parameters in its `survivors/` file or else
+its defaults. That file also explains the instructive survivors. `quorate mutate MODEL` tests every mutant.
 """
 
 from __future__ import annotations
@@ -20,20 +19,6 @@ from quorate_reports.commands.mutation.survivors import AcceptedSurvivors, read_
 FATES = ("killed", "survived", "unknown", "equivalent", "invalid")
 FOLDER = Path(__file__).parent / "survivors"
 HEAD = """\
-# Mutation scores of the shipped models
-
-[Mutation testing](../docs/how-to/mutation-testing.md) makes small changes to a model and checks whether its properties
-detect them. The score is the share of valid, non-equivalent mutants that are killed, in a sample of at most 15 mutants
-per model.
-
-The shipped models state the properties from their papers and do not specify every step. A surviving mutant can be
-another correct protocol, or a bug that needs larger bounds. A score below 100 % therefore does not imply a defect.
-
-The files in `survivors/` explain instructive survivors, with model-written arguments that are not proofs.
-For `raft`, `paxos` and `gossip`, they list the survivors of a run of all mutants against the shipped suites.
-
-`python benchmarks/mutation.py` prints this page. The hardware was not recorded.
-
 | model | score | mutants | parameters |
 |---|---:|---|---|"""
 SAMPLE = 15
@@ -64,7 +49,7 @@ def row(score: MutationScore, known: AcceptedSurvivors) -> str:
 
 
 def main(names: list[str]) -> None:
-    """Print the page."""
+    """Print the table of scores."""
     print(HEAD, flush=True)
     for name in names:
         known = known_of(name)

@@ -1,4 +1,4 @@
-"""The explanations of surviving mutants refer to mutants that still exist, and every model has a score."""
+"""The explanations of surviving mutants refer to mutants that still exist."""
 
 from pathlib import Path
 
@@ -10,7 +10,6 @@ from quorate_reports.commands.mutation.survivors import mutant_key, read_survivo
 
 ROOT = Path(__file__).parents[2]
 FILES = sorted((ROOT / "benchmarks" / "survivors").glob("*.toml"))
-PAGE = (ROOT / "benchmarks" / "mutation-scores.md").read_text()
 
 
 @pytest.mark.slow_after_first
@@ -21,6 +20,6 @@ def test_survivor_reasons_are_current(path):
     assert [change for change in survivors.reasons if change not in changes] == []
 
 
-def test_every_shipped_model_has_a_documented_mutation_score():
+def test_survivor_files_name_shipped_models():
+    assert FILES
     assert {path.stem for path in FILES} <= set(installed_model_names())
-    assert [name for name in installed_model_names() if f"| `{name}` | " not in PAGE] == []
