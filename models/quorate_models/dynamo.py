@@ -47,7 +47,7 @@ class Dynamo(Model):
     missed writes through read repair (section 5) or through anti-entropy with another replica, which Dynamo implements
     by comparing Merkle trees (section 4.7).
 
-    writes=3 has 477,732 states; N=5 with R=3, W=3 and writes=1 has 57,047. Both take seconds.
+    writes=3 has 477,732 states; N=5 with R=3, W=3 and writes=1 has 57,047.
     """
 
     idea = "Gossip and replication"

@@ -48,7 +48,7 @@ class FastPaxos(Model):
     value may reach any acceptor at any time. A coordinator may start the next round with phase 1, or use the previous
     round's votes in place of promises (coordinated recovery, section 3.2).
 
-    The default has 140,454 states; `rounds=3` has 14,505,958 and takes 20 s.
+    The default has 140,454 states; `rounds=3` has 14,505,958.
     """
 
     idea = "Paxos"

@@ -16,7 +16,7 @@ class FlexiblePaxos(Paxos):
     quorum is needed in phase 1, which runs only for a new leader (section 4.1). If `q1` and `q2` are both majorities,
     the states are exactly those of `paxos`.
 
-    `ballots=3` has 2,135,473 states and takes 5 s; `acceptors=5, q1=4, q2=2, ballots=3` takes minutes.
+    `ballots=3` has 2,135,473 states; `acceptors=5, q1=4, q2=2, ballots=3` has far more.
     """
 
     idea = "Paxos"

@@ -58,7 +58,7 @@ class Kafka(Model):
     modeled as taking no steps. A request that the controller would reject because the partition state has changed is
     dropped at the time of the change. Reassignment, unclean elections and transactions are omitted.
 
-    Leader epochs grow without limit but need no bound. The default has 13.6 M states and takes a few seconds.
+    Leader epochs grow without limit but need no bound. The default has 13.6 M states.
     """
 
     idea = "Kafka"

@@ -21,7 +21,7 @@ class LastWriterWins(Model):
 
     The network keeps every message, so writes may be delayed, duplicated, reordered or lost. Each write can have
     reached any subset of the replicas, which determines their values: with one write per replica, there are (1 + times
-    * 2^(replicas - 1))^replicas states. writes=2 with times=5 has 5,929,741 states and takes 10 s.
+    * 2^(replicas - 1))^replicas states. writes=2 with times=5 has 5,929,741 states.
     """
 
     idea = "Gossip and replication"

@@ -29,7 +29,7 @@ class Membership(Model):
     crashing are actions of the model rather than injected faults. Every pair of nodes that stay up eventually exchanges
     lists.
 
-    Larger: nodes=4 has 2,354,847 states and takes 30 s.
+    Larger: nodes=4 has 2,354,847 states.
     """
 
     idea = "Gossip and replication"

@@ -64,7 +64,7 @@ class MultiPaxos(Model):
     chosen twice. Deduplication is left to the state machine (Paxos Made Moderately Complex, section 2.1). Servers do
     not crash: promises and votes are durable, so the others cannot distinguish a crashed server from a slow one.
 
-    The default has 4,606,549 states and takes 5 s; `commands=2` has 22,823,959 and takes half a minute.
+    The default has 4,606,549 states; `commands=2` has 22,823,959.
     """
 
     idea = "Paxos"

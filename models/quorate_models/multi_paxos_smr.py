@@ -50,8 +50,8 @@ class MultiPaxosSMR(Model):
     a value that was overwritten before the read was requested, so the specification is not linearizable. The
     counterexample has 20 states.
 
-    The default is the specification's small configuration. Its recommended one is `writes=2`, which takes TLC 8 minutes
-    on 40 cores according to its README.
+    The default is the specification's small configuration. Its recommended one is `writes=2`, which has far more
+    states.
     """
 
     idea = "Paxos"

@@ -41,7 +41,7 @@ class PaxosRoles(Model):
 
     A crashed proposer or learner simply takes no more steps. Restarting with lost state is not modeled.
 
-    `acceptors=4` has 743,140 states; `proposers=3, learners=1` has 8,297,856 and takes 12 s; `attempts=2` has more than
+    `acceptors=4` has 743,140 states; `proposers=3, learners=1` has 8,297,856; `attempts=2` has more than
     200 million.
     """
 

@@ -68,9 +68,9 @@ class RaftTla(Model):
     message that carried it in separate steps, and repairs its log one entry at a time. Messages are delayed, and are
     reordered only if `max_messages` exceeds its default of 1.
 
-    The default has 341,387 states, found in 0.2 s after compiling. Larger bounds take longer: max_log=0 with
-    max_messages=2 has 1.1 M states (0.4 s), max_term=3 with values=2 has 12.7 M (7 s), max_term=4 has 101 M (a minute
-    and 5 GB), and servers=4 has 187 M (two minutes and 10 GB).
+    The default has 341,387 states. max_log=0 with max_messages=2 has 1.1 M,
+    max_term=3 with values=2 has 12.7 M, max_term=4 has 101 M (5 GB),
+    and servers=4 has 187 M (10 GB).
     """
 
     idea = "Raft"

@@ -45,7 +45,7 @@ class RedisFailover(Model):
     election, and safety does not depend on it.
 
     The limits are model parameters, not search bounds: no election starts beyond `max_epoch`. With three replicas the
-    model has 329,705 states and takes almost a minute.
+    model has 329,705 states.
     """
 
     idea = "Redis Cluster"

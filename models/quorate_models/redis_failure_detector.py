@@ -30,7 +30,7 @@ class RedisFailureDetector(Model):
     The agreement is weak, as the specification says: reports are collected over a time window, so a node may mark n1 as
     FAIL after the reporters have cleared their flags or become unreachable.
 
-    Four primaries and two partitions give 979,622 states and take a minute; five primaries give tens of millions.
+    Four primaries and two partitions give 979,622 states; five primaries give tens of millions.
     """
 
     idea = "Redis Cluster"

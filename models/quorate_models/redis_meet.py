@@ -23,7 +23,7 @@ class RedisMeet(Model):
     ping-pong handshake. Every node responds to pings, but trusts gossip only from known senders. Nodes never leave, and
     a handshake is retried until it succeeds.
 
-    Four nodes and four commands give 1,496,162 states and take half a minute.
+    Four nodes and four commands give 1,496,162 states.
     """
 
     idea = "Redis Cluster"

@@ -24,7 +24,7 @@ class RingGossip(Model):
       side.
 
     The search verifies the bound for a given n: every execution meets it, and some execution misses it with one
-    exchange fewer (`fewer=1`). nodes=8 with push has 1,097,149 states and takes seconds.
+    exchange fewer (`fewer=1`). nodes=8 with push has 1,097,149 states.
     """
 
     idea = "Gossip and replication"

@@ -31,7 +31,7 @@ class RumourMongering(Model):
     weak fairness for each pair; calls that change nothing, such as tails on an unnecessary contact, do not count.
     Reaching every node is not guaranteed (`RumoursAlone`) without the backup in `BackedUpRumours`.
 
-    nodes=8 with k=5 has 5,764,760 states and takes half a minute.
+    nodes=8 with k=5 has 5,764,760 states.
     """
 
     idea = "Gossip and replication"

@@ -26,7 +26,7 @@ class Deletion(Model):
     An unavailable replica simply has no exchanges for a while; every pair eventually has one. An exchange is one step.
     The single item is stored only once; storing it again requires timestamps (`last-writer-wins`).
 
-    replicas=5 has 212,925 states and takes seconds; replicas=6 has more than fifty million.
+    replicas=5 has 212,925 states; replicas=6 has more than fifty million.
     """
 
     idea = "Gossip and replication"

@@ -26,7 +26,7 @@ class VersionVectors(Model):
     `knows` is a version's true causal history. The properties compare it with the vector; the protocol never uses it.
     An exchange is one step and is weakly fair for each pair of replicas.
 
-    writes=3 has 4,851,721 states and takes 35 s.
+    writes=3 has 4,851,721 states.
     """
 
     idea = "Gossip and replication"

@@ -42,7 +42,7 @@ class Voting(Model):
     An acceptor votes only for a safe value: a quorum must show that no lower ballot has chosen, or can still choose,
     another value. In `paxos` the proposer establishes this with messages, and its votes map to votes of this model.
 
-    `ballots=4` has 66,657 states; `ballots=6` takes minutes.
+    `ballots=4` has 66,657 states; `ballots=6` has far more.
     """
 
     idea = "Paxos"

@@ -30,7 +30,7 @@ class Zab(Model):
     pending work. A transaction is represented by the epoch in which it was proposed; its position in the history is the
     counter of its zxid.
 
-    Five servers and two epochs give 2,146,875 states and take a minute.
+    Five servers and two epochs give 2,146,875 states.
     """
 
     idea = "Zab"

@@ -48,7 +48,7 @@ def has_formula(text):
 
 
 def is_short(text):
-    """Return True if encoding should take a second. Nested quantifiers, especially over messages, can take a minute."""
+    """Return True if encoding should be fast. Nested quantifiers, especially over messages, can be slow."""
     return len(text) < 2_500 and len(re.findall(r"for \w+ in self\.network", text)) < 2
 
 

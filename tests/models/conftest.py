@@ -33,7 +33,7 @@ SLOW = {
     "paxos-roles:CountsStalePromises",
     *(name for name in VARIANTS if name.startswith("raft-full:")),
 }
-"""Variants whose bug takes seconds to find. Other variants of the same protocols are searched in the second tier."""
+"""Variants whose bug is slow to find. Other variants of the same protocols are searched in the second tier."""
 SMALLER = {entry["model"] for entry in EXPECTED if CHECKED[entry["size"]]}
 CORRECTED = {"zookeeper-watches"}
 """Models whose wrong verdict the changelog lists."""

@@ -14,10 +14,9 @@ FAST = [
     "lock-server:ImpatientServer",
     "raft-election:ForgetfulVoter",
 ]
-# These take seconds to half a minute each.
 SLOW = ["paxos:ForgetfulAcceptor", "paxos:EarliestVote", "raft-tla:DoubleVote"]
 if IS_OPEN_ENDED:
-    # z3 needs many minutes for this trace of 26 states.
+    # z3 is very slow on this trace of 26 states.
     SLOW.append("raft-tla:VoteWithoutLog")
 
 

@@ -24,7 +24,7 @@ PROOFS = [
 ]
 
 
-# The raft-tla proofs take from seconds to over a minute.
+# The raft-tla proofs are slow.
 MARKED = [pytest.param(*case, marks=[pytest.mark.full] if case[0] == "raft-tla" else []) for case in PROOFS]
 
 

@@ -23,7 +23,7 @@ DOUBTS = {
     "proof-of-stake": "TrueByDefinition",
 }
 QUICK = ("consensus", "two-generals", "heartbeats", "consistency")
-# The mutants of one specification take minutes, so only `make test-random` has the receipts of all.
+# The mutants of one specification are slow, so only `make test-random` has the receipts of all.
 SPECIFICATIONS = ("raft", "paxos", "gossip", "two-phase-commit")
 NAMES = [
     name for name, kind in model_kinds().items() if IS_OPEN_ENDED or kind == "illustration" or name in SPECIFICATIONS

@@ -479,7 +479,7 @@ def test_an_undeclared_dependency_is_caught(tree):
 
 
 def test_a_star_import_loads_no_engine():
-    """Regression: `from quorate import *` took half a second, because it loaded z3 and Hypothesis."""
+    """Regression: `from quorate import *` was slow, because it loaded z3 and Hypothesis."""
     heavy = {"z3", "numpy", "hypothesis", "llvmlite", "pytest", "asyncio", "multiprocessing"}
     code = f"from quorate import *; import sys; print(Model.__name__, *{heavy} & set(sys.modules))"
     done = subprocess.run([sys.executable, "-c", code], check=True, capture_output=True, text=True)

@@ -145,7 +145,7 @@ def test_stored_paxos_search_opens(release, tmp_path, prepare):
     assert unexpected_results(release, unpack(release, tmp_path, "paxos"), prepare) == {}
 
 
-# From 1.1.0 on, the searches include the variants of `raft-full`, which take minutes to compile.
+# From 1.1.0 on, the searches include the variants of `raft-full`, which are slow to compile.
 @pytest.mark.parametrize(
     "release",
     [pytest.param(name, marks=pytest.mark.slow if name in BEFORE_RAFT_FULL else pytest.mark.full) for name in RELEASES],

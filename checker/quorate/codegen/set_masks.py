@@ -25,7 +25,7 @@ MAX_TABLE_WORDS = 1024
 MAX_KEY_SET_SIZE = 10
 """The most possible elements that a set used as a key may have, since each subset takes a table row."""
 MAX_FILL_CASES = 1 << 15
-"""The limit on evaluations needed to fill one table, which keeps filling under a millisecond."""
+"""The limit on evaluations needed to fill one table, which keeps loading fast."""
 
 
 @dataclass(frozen=True)

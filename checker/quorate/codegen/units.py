@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from quorate.codegen.llvm.builder import LLVMBuilder
 
 MIN_SITES_TO_SPLIT = 600
-"""The size from which a system is compiled in units. Each unit costs a few milliseconds."""
+"""The size from which a system is compiled in units. Each unit has a fixed overhead."""
 _SITE_TABLE = "sites"
 
 

@@ -7,5 +7,5 @@ from dataclasses import dataclass
 class Fieldless:
     """A value that carries nothing but its type. Instances are equal exactly if their classes are the same.
 
-    Subclasses need no `@dataclass`, which takes over half a millisecond per class at import.
+    Subclasses need no `@dataclass`, which slows down the import.
     """

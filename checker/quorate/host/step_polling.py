@@ -12,7 +12,7 @@ from quorate.host.interrupt import abort_if_overdue
 T = TypeVar("T")
 TICKS_PER_POLL = 256
 OPTIONAL_POLLS = 1_000
-"""The `StepBudget` of one run of a step or a condition: about a second."""
+"""The `StepBudget` of one run of a step or a condition."""
 
 STEP_POLL: ContextVar[Callable[[], None]] = ContextVar("step_poll", default=abort_if_overdue)
 """The function that ends the running code. It must not raise an `Exception`, which would count as a runtime error."""

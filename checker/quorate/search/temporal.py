@@ -106,7 +106,7 @@ class TemporalChecker:
         from quorate.search.liveness.liveness import LivenessChecker
 
         try:
-            # This compiles code for the graph's edges, which takes seconds for a large model.
+            # This compiles code for the graph's edges, which is slow for a large model.
             with allowing_abort():
                 liveness = LivenessChecker(self.model, search, self.temporal, self.cuts, stopped, self.cache_dir)
             self.peak_bytes = max(self.peak_bytes, search.memory_bytes + liveness.graph.memory_bytes)

@@ -29,8 +29,8 @@ class Membership(Replication):
     A client request repeats the current configuration: its command is irrelevant here, and it serves as the first entry
     of a term. A leader never removes itself.
 
-    The default has 224,334 states. Larger bounds take longer: servers=4 with members=3, changes=1 and max_log=2 has 1.9
-    M (a few seconds), and servers=4 with members=4, max_term=3, max_log=2 and crashes=0 has 10.7 M (20 s).
+    The default has 224,334 states. servers=4 with members=3, changes=1 and max_log=2 has 1.9 M, and
+    servers=4 with members=4, max_term=3, max_log=2 and crashes=0 has 10.7 M.
     """
 
     idea = "Raft"

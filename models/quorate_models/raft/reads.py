@@ -39,7 +39,7 @@ class Reads(StateMachines):
     The network may split in two. Working links deliver messages instantly, so without a partition a leader learns at
     once that another has been elected.
 
-    The default has 347,649 states; max_log=2 with crashes=0 has 2.6 M, found in 5 s.
+    The default has 347,649 states; max_log=2 with crashes=0 has 2.6 M.
     """
 
     idea = "Raft"

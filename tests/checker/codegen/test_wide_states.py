@@ -1,6 +1,6 @@
 """States of many words: the code stays small, every mode of search agrees with CPython, and the limits hold.
 
-Regression: every word of a state had its own instructions, so a state of 4 KB took 15 seconds to compile.
+Regression: every word of a state had its own instructions, so a state of 4 KB was slow to compile.
 """
 
 from functools import partial

@@ -1,4 +1,4 @@
-"""Rendering and replay cost, in executed lines, is linear in trace length. Regression: 8,000 states took 30 s."""
+"""Rendering and replay cost, in executed lines, is linear in trace length. Regression: long traces were slow."""
 
 import sys
 from dataclasses import replace

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from quorate.analyses.reduce.dead_cells.sweep import DeadCellAnalysis, SweptSystem
 
 MIN_STATES_TO_SWEEP = 100_000
-"""The size from which a search is worth the dead-cell analysis, which takes seconds."""
+"""The size from which a search is worth the cost of the dead-cell analysis."""
 MIN_SECONDS = 1e-6
 """The time limit of a search that starts after the time is up. A limit must be positive."""
 

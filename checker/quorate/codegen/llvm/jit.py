@@ -1,6 +1,6 @@
 """JIT compilation of LLVM modules to callable machine code, with an on-disk cache of the object code.
 
-A cache hit loads in milliseconds, without generating or parsing LLVM IR. The cache is best-effort: if it cannot be read
+A cache hit loads without generating or parsing LLVM IR. The cache is best-effort: if it cannot be read
 or written, the module is compiled without a warning.
 
 llvmlite does not report unresolved symbols, and calling one would crash, so compiled models call only the C library's

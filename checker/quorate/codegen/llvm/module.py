@@ -1,7 +1,7 @@
 """A minimal representation of textual LLVM IR: modules, functions, basic blocks and values.
 
-`llvmlite.ir` creates an object for each part of each instruction, which took a third of a second for a protocol of a
-few hundred lines. Here each instruction is stored as a line of text as soon as it is emitted.
+`llvmlite.ir` creates an object for each part of each instruction, which is slow. Here each instruction is stored as a
+line of text as soon as it is emitted.
 """
 
 from __future__ import annotations

@@ -31,7 +31,7 @@ POSITION_TESTS = {
 COMBINATORS = (*POSITION_TESTS, itertools.product)
 MAX_WIDTH = 4
 MAX_COMBINATION_WIDTH = 5
-"""Each item is one nested loop. LLVM's optimizer may take seconds for six such loops, and crash for seven."""
+"""Each item is one nested loop. LLVM's optimizer can be slow for six such loops, and crash for seven."""
 QUORUM_HINT = "for a quorum, declare Group = Set(Server), iterate over self.Group and test the length"
 
 

@@ -20,7 +20,7 @@ TRUE, FALSE = ("true",), ("false",)
 DUAL = {"and": "or", "or": "and", "until": "release"}
 MAX_ACCEPTANCE_SETS = 16
 MAX_BRANCHES = 1000
-"""The limit on tableau branches per state. Comparing this many pairwise takes about a second."""
+"""The limit on tableau branches per state, which are compared pairwise."""
 
 
 class AutomatonTooLarge(Exception):  # noqa: N818 - an outcome, not an error

@@ -8,7 +8,7 @@ from dataclasses import replace
 from quorate.language.properties.fairness import FairnessSpec
 
 MAX_EDGE_VISITS = 200_000_000
-"""The total budget of edge visits for inferring the fairness that a property needs: a few seconds."""
+"""The total budget of edge visits for inferring the fairness that a property needs."""
 
 Constraints = Sequence[FairnessSpec]
 

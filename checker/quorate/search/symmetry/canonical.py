@@ -80,7 +80,7 @@ class Canonicalizer:
             sizes_address = None if sizes is None else sizes + 8 * done
             if self._canonicalize(address + 8 * self.words * done, length, sizes_address) < length:
                 raise TooManyPermutations
-            # A state takes nanoseconds, or up to a second if it is wide and has many tied nodes.
+            # A state takes orders of magnitude longer if it is wide and has many tied nodes.
             seconds = time.perf_counter() - start
             self._seconds_to_optimization -= seconds
             if self._seconds_to_optimization < 0:

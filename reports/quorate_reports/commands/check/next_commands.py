@@ -91,7 +91,7 @@ def suggest_reduce(
     if not (is_long or cause in ("states", "time", "memory")):
         return []
     if cause == "interrupted" or (interrupted is not None and interrupted()):
-        # The analysis takes seconds on a large model.
+        # The analysis is slow on a large model.
         return []
     from quorate.analyses.reduce.group_search import MIN_STATES_TO_SWEEP
     from quorate.analyses.reduce.opportunity import reducible_properties

@@ -17,7 +17,7 @@ from quorate.language.size_parameters import size_parameters
 from quorate_reports.commands.new.protocol_copy import GITIGNORE, SUITE_HEADER
 
 MAX_NEARBY_STATES = 2_000_000
-"""A nearby size with more states is left out, so that the suite answers in seconds."""
+"""A nearby size with more states is left out, so that the suite stays fast."""
 
 
 class SuiteDraft:

@@ -425,7 +425,7 @@ def test_nonterminating_run_fails(monkeypatch):
 
 @pytest.mark.slow
 def test_endless_retry_is_shrunk_to_triggering_delay(monkeypatch):
-    """Regression: the report listed a delay per iteration, which took 200 lines and half a minute."""
+    """Regression: the report listed a delay per iteration, which took 200 lines."""
     monkeypatch.setattr("quorate.extensions.conformance.simulation.event_loop.MAX_CALLBACKS", 5_000)
 
     async def test():

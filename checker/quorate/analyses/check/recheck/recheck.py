@@ -25,7 +25,7 @@ from quorate.language.model import Model
 from quorate.language.properties.base import Property
 
 DEFAULT_WORK = 50_000
-"""The budget of a recheck: about 0.2 seconds."""
+"""The work budget of a recheck."""
 WARNED_WORK = 10 * DEFAULT_WORK
 """The budget if a warning says that compiled code may differ from Python."""
 AUDIT_WORK = 100 * DEFAULT_WORK

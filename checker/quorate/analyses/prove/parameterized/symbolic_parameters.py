@@ -27,7 +27,7 @@ from quorate.smt.type_encodings import int_bounds
 from quorate.smt.values import CannotEncode
 
 ARITHMETIC_RLIMIT = 2_000_000
-"""The z3 resource limit for a claim about parameters, about two seconds."""
+"""The z3 resource limit for a claim about parameters."""
 
 
 class SymbolicParameters:

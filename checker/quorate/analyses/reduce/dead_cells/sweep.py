@@ -21,7 +21,7 @@ from quorate.search.symmetry.static_check import find_asymmetries
 from quorate.smt.values import CannotEncode
 
 WORK_LIMIT = 60_000_000
-"""The z3 resource units for the analysis of one system: 10 to 30 CPU seconds."""
+"""The z3 resource units for the analysis of one system."""
 
 
 @dataclass(frozen=True)

@@ -33,7 +33,7 @@ REQUIRED_ROUNDS = 2
 RETRY_SIZES = (3, 2, 1)
 """The node counts at which actions and invariants that were never compared are retried."""
 WORK_BUDGET = 60_000
-"""The budget in evaluation steps (about 0.1 s). Counting steps makes every run check the same samples."""
+"""The budget in evaluation steps. Counting steps makes every run check the same samples."""
 LARGE_WORK_BUDGET = 600_000
 """The further budget for large instances, which a model without large constants does not use."""
 LARGE_STARTS = 12

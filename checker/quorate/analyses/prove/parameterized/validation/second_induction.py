@@ -33,7 +33,7 @@ from quorate.smt.terms import and_, not_, or_
 from quorate.smt.values import CannotEncode
 
 INDUCTION_BUDGET = 120_000
-"""The work for all instances together, in terms of the fixed-size encoding (about one second)."""
+"""The work for all instances together, in terms of the fixed-size encoding."""
 RLIMIT_PER_TERM = 40
 """The z3 resources that take as long as building one term."""
 QUERY_WORK = 500

@@ -13,7 +13,7 @@ from quorate.smt.contexts import new_z3_context
 from quorate.smt.terms import BoolTerm, to_z3_bool
 
 RLIMIT = 3_000_000
-"""z3's resource limit for one query, about one second."""
+"""z3's resource limit for one query."""
 
 
 def find_model(formula: BoolTerm, rlimit: int = RLIMIT) -> tuple[Any | None, int]:
