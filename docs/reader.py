@@ -14,9 +14,11 @@ BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 def take_over(files: MutableMapping[str, str], language: str, block: str, page: str) -> None:
     """Apply a code block to `files`, a map from names to contents. `page` is the text that precedes the block."""
     if language == "diff":
-        gone = "".join(line.removeprefix("-") + "\n" for line in block.splitlines())
-        assert gone in files["jobs.py"]
-        files["jobs.py"] = files["jobs.py"].replace(gone, "")
+        lines = block.splitlines()
+        old = "".join(line[1:] + "\n" for line in lines if not line.startswith("+"))
+        new = "".join(line[1:] + "\n" for line in lines if not line.startswith("-"))
+        assert files["jobs.py"].count(old) == 1
+        files["jobs.py"] = files["jobs.py"].replace(old, new)
     if language == "python":
         # The block belongs to the most recently named file.
         name = re.findall(r"`(\w+\.py)`", page)[-1]
