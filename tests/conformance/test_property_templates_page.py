@@ -14,8 +14,9 @@ from quorate.language.loading.finder import find_model
 pytestmark = pytest.mark.never_sampled
 
 PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "property-templates.md").read_text()
+MORE_MODELS = Path(__file__).with_name("template_models.md").read_text()
 PREAMBLE = "from quorate import *\nfrom quorate_invariants import *\n"
-EXAMPLES = re.findall(r"```python\n(# (\d+) states: ([^\n]*)\nclass (\w+).*?)```", PAGE, re.DOTALL)
+EXAMPLES = re.findall(r"```python\n(# (\d+) states: ([^\n]*)\nclass (\w+).*?)```", PAGE + MORE_MODELS, re.DOTALL)
 TEMPLATES = quorate_invariants.__all__
 
 
