@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from quorate.data.fairness_notes import FairnessNote
 from quorate.data.reasons.trace_notes import TraceNote, describe_note
-from quorate.data.trace import DETAIL_PREFIX, VIOLATED_HEADING, StatePath, Trace
+from quorate.data.trace import DETAIL_PREFIX, NO_EXPLANATION, VIOLATED_HEADING, StatePath, Trace
 from quorate.execution.causes.alternatives import MAX_ALTERNATIVES
 from quorate.execution.causes.cells import TypedCell, variable_cell
 from quorate.execution.causes.conditions import Bindings, condition_lines, format_bindings
@@ -32,7 +32,7 @@ MAX_ALIGNED_CHARS = 56
 def with_explanation(trace: Trace, reason: Reason | None, model: Model, states: Sequence[State]) -> Trace:
     """Return the trace with its explanation, deciding cells and milestones. `states` are those of its steps."""
     errors: list[str] = []
-    with OptionalStep("no explanation", errors.append):
+    with OptionalStep(NO_EXPLANATION, errors.append):
         return _explained(trace, reason, model, states)
     return replace(trace, reasons=tuple(errors), summary="", decided_by=())
 

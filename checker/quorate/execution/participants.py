@@ -13,7 +13,7 @@ from typing import Any
 
 from quorate.data.node_names import node_name
 from quorate.data.property_kinds import TraceKind
-from quorate.data.trace import RECIPIENT_FIELDS, Fault, StatePath, StepData, Trace, UnhandledMessage
+from quorate.data.trace import NO_EXPLANATION, RECIPIENT_FIELDS, Fault, StatePath, StepData, Trace, UnhandledMessage
 from quorate.execution.actors import Actors
 from quorate.execution.bound_counters import bound_counters
 from quorate.execution.explain_violation import with_explanation
@@ -31,7 +31,7 @@ from quorate.execution.step_causes.branches import facts_text, false_guard, why_
 from quorate.execution.step_causes.last_step import with_assertion_cause, with_flag_cause
 from quorate.execution.step_replay import StepReplay
 from quorate.execution.tagged_records import tagged_record_variables
-from quorate.host.interrupt import abort_if_overdue
+from quorate.host.interrupt import AbortableStep, abort_if_overdue
 from quorate.host.optional_step import OptionalStep
 from quorate.host.step_polling import StepBudget
 from quorate.language.display_hints import hidden_variables, title_in_trace
@@ -120,6 +120,11 @@ class Participants:
         trace = replace(trace, tagged_records=tagged_record_variables(self._model))
         if loop is not None or kind == "deadlock":
             trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
+        with AbortableStep():
+            return self._explained(trace, reason, run)
+        return replace(with_property_info(trace, self._model), reasons=(f"{NO_EXPLANATION}: interrupted",))
+
+    def _explained(self, trace: Trace, reason: Reason | None, run: Execution) -> Trace:
         trace = with_explanation(trace, reason, self._model, run.states)
         trace = self._with_causes(with_property_info(trace, self._model), run)
         if self._model._known_bug is not None:

@@ -1,21 +1,24 @@
-"""Deferred Ctrl-C handling, so that a search stops between blocks of states and keeps its partial results."""
+"""Deferred Ctrl-C handling.
+
+The first Ctrl-C only sets a flag, which a search polls between blocks of states. Work that has no partial result, such
+as compilation, calls `abort_if_overdue` instead. One switch, `is_abortable`, decides whether that call raises. A
+command and each `AbortableStep` start with it on, and `forbid_abort` turns it off once they have a result to lose.
+"""
 
 from __future__ import annotations
 
 import signal
 import threading
 import time
-from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
 from types import FrameType
 from typing import Any, Self, TypeVar
 
 T = TypeVar("T")
 NATIVE_THREAD = "quorate-native-call"
-GRACE_SECONDS = 0.3
-"""The time for which compilation continues after Ctrl-C, so that a small model still gets a report."""
-PARTIAL_RESULT_SECONDS = 0.8
-"""The time that an `abortable_step` gets for a partial result, once it has noticed Ctrl-C."""
+GRACE_SECONDS = 0.5
+"""The time for which abortable work continues after Ctrl-C, so that a small model still gets a full report."""
 
 
 class DeferredInterrupt:
@@ -24,15 +27,13 @@ class DeferredInterrupt:
     An exception from a signal handler can be swallowed by an import or a finalizer, but a flag cannot be lost. Outside
     the main thread, where Python handles no signals, the context has no effect.
 
-    With `may_abort`, the first Ctrl-C also ends work that has no partial result: see `abort_if_overdue`.
+    Only a process that exits afterwards may set `may_abort`, because an abort can abandon a native call.
     """
 
     def __init__(self, *, may_abort: bool = False) -> None:
         self.may_abort = may_abort
-        self.has_result = False
-        self.keeps_result = True
-        self.is_in_abortable_step = False
-        self.is_noticed = False
+        self.is_abortable = may_abort
+        self.is_in_step = False
         self.pressed = False
         self.is_repeated = False
         self._pressed_at = 0.0
@@ -40,18 +41,14 @@ class DeferredInterrupt:
 
     def __call__(self) -> bool:
         """Return whether Ctrl-C was pressed."""
-        self.is_noticed = self.pressed
-        return self.is_noticed
+        if self.pressed and not self.is_in_step:
+            # The caller will stop with a partial result, and no step would catch an abort of its report.
+            self.is_abortable = False
+        return self.pressed
 
     @property
     def is_overdue(self) -> bool:
-        if not self.pressed:
-            return False
-        waited = time.monotonic() - self._pressed_at
-        if not self.is_noticed:
-            return waited >= GRACE_SECONDS
-        # The command is stopping, and may need the compiler for its report.
-        return self.is_in_abortable_step and waited >= PARTIAL_RESULT_SECONDS
+        return self.pressed and time.monotonic() - self._pressed_at >= GRACE_SECONDS
 
     def __enter__(self) -> Self:
         if threading.current_thread() is threading.main_thread():
@@ -77,23 +74,22 @@ def stop_signal(interrupted: Callable[[], bool] | None) -> AbstractContextManage
 
 def abort_if_overdue() -> None:
     """Raise KeyboardInterrupt if Ctrl-C has waited too long. Work without a deadline calls this between its units."""
-    interrupt = _aborting_interrupt()
-    if interrupt is not None and interrupt.is_overdue:
-        interrupt.is_noticed = True
+    interrupt = _active_interrupt()
+    if interrupt.is_abortable and interrupt.is_overdue:
+        # Code that catches this exception reports a partial result.
+        interrupt()
         raise KeyboardInterrupt
 
 
 def call_abortably(function: Callable[[], T]) -> T:
     """Call native code that cannot poll. If Ctrl-C aborts the wait, the call continues in an abandoned thread."""
-    if _aborting_interrupt() is None:
-        return function()
-    return _call_in_thread(function, abort_if_overdue)
+    return _call_in_thread(function, abort_if_overdue) if _active_interrupt().is_abortable else function()
 
 
 def call_unless_interrupted(function: Callable[[], T]) -> T | None:
     """Do dispensable work, such as an optimization, and abandon it at Ctrl-C. Any thread may call this."""
     interrupt = _installed_interrupt()
-    if interrupt is None or not interrupt.may_abort:
+    if not interrupt.may_abort:
         return function()
 
     def poll() -> None:
@@ -131,59 +127,48 @@ def is_in_native_call() -> bool:
     return any(thread.name == NATIVE_THREAD for thread in threading.enumerate())
 
 
-def allow_abort(*, allowed: bool) -> None:
-    """Turn aborting off once there is a result to lose, and on again where `KeyboardInterrupt` is caught."""
-    if (interrupt := _active_interrupt()) is not None:
-        interrupt.has_result = interrupt.keeps_result and not allowed
+def forbid_abort() -> None:
+    """Protect a result from aborts, until the end of the enclosing `AbortableStep` or command."""
+    _active_interrupt().is_abortable = False
 
 
-@contextmanager
-def allowing_abort() -> Iterator[None]:
-    """Turn aborting on for a block whose caller catches `KeyboardInterrupt`."""
-    was_allowed = _aborting_interrupt() is not None
-    allow_abort(allowed=True)
-    try:
-        yield
-    finally:
-        allow_abort(allowed=was_allowed)
+class AbortableStep:
+    """A `with` block that the first Ctrl-C may end. The command continues after it, and reports its earlier results.
 
-
-@contextmanager
-def abortable_step(
-    interrupted: Callable[[], bool], on_abort: Callable[[], object] = lambda: None, *, keeps_result: bool = True
-) -> Iterator[None]:
-    """Let the first Ctrl-C end the block, and continue after it, so that earlier results are still reported.
-
-    Without `keeps_result`, the block is aborted even if it already has a result.
+    `interrupted` is the caller's stop signal, if code in the block raises KeyboardInterrupt for it.
     """
-    interrupt = _active_interrupt() or DeferredInterrupt()
-    is_nested = interrupt.is_in_abortable_step
-    with allowing_abort():
-        interrupt.is_in_abortable_step = True
-        interrupt.keeps_result = keeps_result
-        try:
-            yield
-        except KeyboardInterrupt:
-            if not interrupted():
-                raise
-            on_abort()
-        finally:
-            interrupt.is_in_abortable_step = is_nested
-            interrupt.keeps_result = True
-    # A second Ctrl-C asks for no report, even if the block has caught it.
-    if interrupt.is_repeated:
-        raise KeyboardInterrupt
+
+    def __init__(
+        self, interrupted: Callable[[], bool] | None = None, on_abort: Callable[[], object] = lambda: None
+    ) -> None:
+        self.interrupted = interrupted
+        self.on_abort = on_abort
+
+    def __enter__(self) -> None:
+        self._interrupt = interrupt = _active_interrupt()
+        self._outer = interrupt.is_abortable, interrupt.is_in_step
+        interrupt.is_abortable, interrupt.is_in_step = interrupt.may_abort, True
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> bool:
+        interrupt = self._interrupt
+        interrupt.is_abortable, interrupt.is_in_step = self._outer
+        # A second Ctrl-C asks for no report, even if the block has caught it.
+        if interrupt.is_repeated:
+            raise KeyboardInterrupt
+        if interrupt.pressed:
+            # Whatever the block has produced is now a result to lose.
+            forbid_abort()
+        if isinstance(error, KeyboardInterrupt) and (interrupt.pressed or (self.interrupted and self.interrupted())):
+            self.on_abort()
+            return True
+        return False
 
 
-def _aborting_interrupt() -> DeferredInterrupt | None:
-    interrupt = _active_interrupt()
-    return interrupt if interrupt is not None and interrupt.may_abort and not interrupt.has_result else None
+def _active_interrupt() -> DeferredInterrupt:
+    return _installed_interrupt() if threading.current_thread() is threading.main_thread() else DeferredInterrupt()
 
 
-def _active_interrupt() -> DeferredInterrupt | None:
-    return _installed_interrupt() if threading.current_thread() is threading.main_thread() else None
-
-
-def _installed_interrupt() -> DeferredInterrupt | None:
+def _installed_interrupt() -> DeferredInterrupt:
+    """Return the context that handles Ctrl-C, or else one that is never pressed."""
     interrupt = getattr(signal.getsignal(signal.SIGINT), "__self__", None)
-    return interrupt if isinstance(interrupt, DeferredInterrupt) else None
+    return interrupt if isinstance(interrupt, DeferredInterrupt) else DeferredInterrupt()

@@ -13,7 +13,7 @@ from quorate.data.reasons.symmetry import FullGraphCause, FullGraphUse
 from quorate.data.reasons.trace_notes import HoldsBeforeCutoff
 from quorate.data.results import CannotFail, PropertyResult
 from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Verdict
-from quorate.host.interrupt import allowing_abort
+from quorate.host.interrupt import AbortableStep
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
@@ -107,8 +107,11 @@ class TemporalChecker:
 
         try:
             # This compiles code for the graph's edges, which is slow for a large model.
-            with allowing_abort():
+            liveness = None
+            with AbortableStep():
                 liveness = LivenessChecker(self.model, search, self.temporal, self.cuts, stopped, self.cache_dir)
+            if liveness is None:
+                raise KeyboardInterrupt
             self.peak_bytes = max(self.peak_bytes, search.memory_bytes + liveness.graph.memory_bytes)
             for index in indices:
                 try:

@@ -13,7 +13,7 @@ from unicodedata import normalize
 from quorate.data.errors import QuorateError, UsageError, did_you_mean
 from quorate.host import shell
 from quorate.host.console import use_utf8_when_redirected
-from quorate.host.interrupt import allow_abort
+from quorate.host.interrupt import forbid_abort
 from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.deprecated_aliases import LEGACY_COMMANDS, translate_deprecated
 from quorate_reports.cli.error_handling import run_reporting_errors
@@ -86,7 +86,8 @@ def _dispatch(
 
         write_command_help(page, name, command)
         return 0
-    allow_abort(allowed=name in ABORTABLE_COMMANDS)
+    if name not in ABORTABLE_COMMANDS:
+        forbid_abort()
     module, options_class = command.load()
     before_user_code()
     wants_schema = _flag_value(rest, "--format") == "schema"

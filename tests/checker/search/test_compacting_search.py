@@ -1,5 +1,6 @@
 """A search that stores only the varying bytes of its states has the results of one that stores whole states."""
 
+import itertools
 import weakref
 from dataclasses import replace
 from enum import Enum
@@ -97,6 +98,28 @@ def test_the_count_is_the_number_of_choices(widths):
     """Each of five levels chooses one of three peers and one of two marks, and no two executions meet."""
     assert check(Marks(), symmetry=False).states.distinct == sum(6**level for level in range(6))
     assert widths
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("threads", [1, 3])
+@pytest.mark.parametrize("finished", [0, 1, 2, 3])
+def test_an_aborted_conversion_leaves_a_correct_partial_result(finished, threads, widths, monkeypatch):
+    """Ctrl-C can abort the compilation for the first format of the rows, or for a later one."""
+    calls = itertools.count()
+    compile_conversions = compact_set._compile_conversions
+
+    def compile_or_abort(*arguments):
+        if next(calls) == finished:
+            raise KeyboardInterrupt
+        return compile_conversions(*arguments)
+
+    monkeypatch.setattr(compact_set, "_compile_conversions", compile_or_abort)
+    result = check(Marks(), symmetry=False, threads=threads, with_digest=True)
+    assert result.verdict.cause == "interrupted"
+    *complete, last = result.levels
+    assert complete == [6**level for level in range(len(complete))]
+    assert 0 < last <= 6 ** len(complete)
+    assert result.states.left_on_queue > 0
 
 
 @pytest.mark.slow

@@ -26,6 +26,7 @@ from quorate import (
 )
 from quorate.data.errors import Exit, LoadError, ParameterError
 from quorate.data.verdict import FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated
+from quorate.search.liveness.graph import TransitionGraph
 from quorate.search.liveness.product_codegen import ProductKernel
 
 
@@ -196,19 +197,11 @@ def test_no_memory_for_the_state_graph_is_reported_as_inconclusive(cache):
 
 
 def test_interrupt_during_graph_construction_is_inconclusive(cache, monkeypatch):
-    # The recheck would poll after the graph is complete.
-    monkeypatch.setattr("quorate.analyses.check.second_opinion.with_recheck", lambda result, *_: result)
-    first_polls = itertools.count()
-    last_poll = 0
-
-    def count():
-        nonlocal last_poll
-        last_poll = next(first_polls)
-        return False
-
-    check(Counter(), cache_dir=cache, interrupted=count)
-    second_polls = itertools.count()
-    result = check(Counter(), cache_dir=cache, interrupted=lambda: next(second_polls) >= last_poll)
+    started = []
+    list_edges = TransitionGraph._list_edges
+    monkeypatch.setattr(TransitionGraph, "_list_edges", lambda *given: started.append(True) or list_edges(*given))
+    monkeypatch.setattr(TransitionGraph, "_resolve_targets", lambda *_: pytest.fail("the construction went on"))
+    result = check(Counter(), cache_dir=cache, interrupted=lambda: bool(started))
     assert all(isinstance(verdict, Inconclusive) for verdict in verdicts(result).values())
     assert result.states.left_on_queue == 0
 

@@ -6,24 +6,37 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from quorate import Int, Model, action, check, init, invariant, prove, run_suite
+from quorate import Bool, Int, Map, Model, Node, action, check, eventually, init, invariant, prove, require, run_suite
 from quorate.analyses.prove import session
 from quorate.analyses.suite import run, runner
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, StoppedError
+from quorate.execution import participants
 from quorate.host import interrupt, pool
 from quorate.host.deadline import Deadline
-from quorate.host.interrupt import DeferredInterrupt, abortable_step, call_abortably, is_in_native_call
+from quorate.host.interrupt import (
+    AbortableStep,
+    DeferredInterrupt,
+    abort_if_overdue,
+    call_abortably,
+    forbid_abort,
+    is_in_native_call,
+)
 from quorate.language.interpreter import Interpreter
+from quorate.search.liveness.fair_cycles import FairCycleQuery
+from quorate.search.liveness.graph import TransitionGraph
+from quorate.search.liveness.liveness import LivenessChecker
+from quorate.search.symmetry import reduction
 from quorate.search.verdicts import CheckResultBuilder
 from quorate_reports.cli import app
 from quorate_reports.commands.check.next_commands import MAX_EXAMPLE_CHOICES, _example_first_step
 from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.formats.proof_json import proof_result_to_data
+from quorate_reports.text.trace import FALSE_PREFIX, trace_to_text
 
 FLIP = """
-from quorate import Int, Model, action, invariant
+from quorate import Bool, Int, Map, Model, Node, action, check, eventually, init, invariant, prove, require, run_suite
 
 class Flip(Model):
     x = Int(0, 3, init={start})
@@ -53,7 +66,6 @@ class Wide(Model):
 @pytest.fixture(autouse=True)
 def without_grace(monkeypatch):
     monkeypatch.setattr(interrupt, "GRACE_SECONDS", 0)
-    monkeypatch.setattr(interrupt, "PARTIAL_RESULT_SECONDS", 0)
     monkeypatch.setattr(pool, "GRACE_SECONDS", 0)
 
 
@@ -178,7 +190,7 @@ def press_ctrl_c_before(monkeypatch, owner, name):
 def test_an_abortable_step_ends_even_if_it_has_noticed_ctrl_c():
     events = []
     with DeferredInterrupt(may_abort=True) as interrupted:
-        with abortable_step(interrupted, lambda: events.append("aborted")):
+        with AbortableStep(interrupted, lambda: events.append("aborted")):
             signal.raise_signal(signal.SIGINT)
             assert interrupted()
             ModelBuild(Wide()).system()
@@ -190,18 +202,20 @@ def test_an_abortable_step_ends_even_if_it_has_noticed_ctrl_c():
 def test_an_abortable_step_passes_on_a_second_ctrl_c():
     with DeferredInterrupt(may_abort=True) as interrupted:
         signal.raise_signal(signal.SIGINT)
-        with pytest.raises(KeyboardInterrupt), abortable_step(interrupted):
+        with pytest.raises(KeyboardInterrupt), AbortableStep(interrupted):
             signal.raise_signal(signal.SIGINT)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("start", "code"), [(0, Exit.INCONCLUSIVE), (1, Exit.SAFETY)])
-def test_only_a_counterexample_waits_for_its_fingerprints(tmp_path, monkeypatch, start, code):
+def test_only_a_counterexample_is_reported_without_its_fingerprints(tmp_path, monkeypatch, start, code):
     (tmp_path / "flip.py").write_text(FLIP.format(start=start))
     (tmp_path / "quorate.toml").write_text('[[check]]\nmodel = "flip.py"\n')
     press_ctrl_c_before(monkeypatch, runner, "with_claims")
     with DeferredInterrupt(may_abort=True) as interrupted:
-        assert run_suite(tmp_path, workers=1, interrupted=interrupted).exit_code == code
+        result = run_suite(tmp_path, workers=1, interrupted=interrupted)
+    assert result.exit_code == code
+    assert not result.outcomes[0].claims
 
 
 @pytest.mark.slow
@@ -267,14 +281,21 @@ def test_a_simulation_keeps_the_counterexample_that_it_has_found(tmp_path, monke
         assert run_suite(tmp_path, workers=1, interrupted=interrupted).exit_code == Exit.SAFETY
 
 
-def test_a_step_that_keeps_no_result_is_aborted_after_its_search():
+def test_a_result_is_protected_until_the_end_of_its_step():
     events = []
-    with DeferredInterrupt(may_abort=True) as interrupted:
-        with abortable_step(interrupted, lambda: events.append("aborted"), keeps_result=False):
-            check(Wide, max_depth=1, interrupted=interrupted)
-            signal.raise_signal(signal.SIGINT)
-            ModelBuild(Wide()).system()
-        assert events == ["aborted"]
+    with DeferredInterrupt(may_abort=True), AbortableStep(on_abort=lambda: events.append("outer aborted")):
+        forbid_abort()
+        signal.raise_signal(signal.SIGINT)
+        with AbortableStep(on_abort=lambda: events.append("inner aborted")):
+            abort_if_overdue()
+        abort_if_overdue()
+    assert events == ["inner aborted"]
+
+
+def test_a_library_call_is_never_aborted():
+    with DeferredInterrupt(), AbortableStep(on_abort=pytest.fail):
+        signal.raise_signal(signal.SIGINT)
+        assert ModelBuild(Wide()).system().actions
 
 
 def test_any_thread_skips_dispensable_work_after_ctrl_c():
@@ -296,3 +317,61 @@ def test_ctrl_c_ends_the_drawing_of_expected_counterexamples(tmp_path, monkeypat
     assert "1 check as expected" in output
     assert "the HTML report was cut short" in output
     assert not list(tmp_path.rglob("*.svg"))
+
+
+class Relay(Model):
+    """Nothing is fair, so the last node may never get ready."""
+
+    Peer = Node(3)
+    ready = Map(Peer, Bool, init=False)
+
+    @action(peer=Peer)
+    def prepare(self, peer):
+        require(not self.ready[peer])
+        self.ready[peer] = True
+
+    @eventually
+    def all_ready(self):
+        return all(self.ready[peer] for peer in self.Peer)
+
+
+@pytest.fixture(params=[False, True])
+def symmetry(request, monkeypatch):
+    monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
+    return request.param
+
+
+@pytest.mark.slow
+def test_the_search_for_fair_cycles_stops_at_its_first_poll(monkeypatch, symmetry):
+    press_ctrl_c_before(monkeypatch, FairCycleQuery, "find_fair_states")
+    monkeypatch.setattr(TransitionGraph, "find_sccs", lambda *_: pytest.fail("the search went on"))
+    result = check(Relay, symmetry=symmetry)
+    assert result.verdict.cause == "interrupted"
+    assert result.states.distinct == 8
+    assert not symmetry or result.symmetry.kept == 4
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("may_abort", [False, True])
+def test_ctrl_c_during_the_advice_on_fairness_keeps_the_violation(monkeypatch, symmetry, may_abort):
+    """On a quotient graph, the interrupt used to replace the counterexample with an inconclusive verdict."""
+    assert check(Relay, symmetry=symmetry).verdict.trace.fairness_notes
+    press_ctrl_c_before(monkeypatch, LivenessChecker, "_fairness_hints")
+    with DeferredInterrupt(may_abort=may_abort) as interrupted:
+        trace = check(Relay, symmetry=symmetry, interrupted=interrupted).verdict.trace
+    assert trace.reasons[-1] == "no advice on fairness: interrupted"
+    assert not trace.fairness_notes
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("phase", ["with_explanation", "blocked_steps"])
+def test_ctrl_c_ends_an_explanation_and_keeps_the_counterexample(monkeypatch, phase):
+    complete = check(Relay).verdict.trace
+    press_ctrl_c_before(monkeypatch, participants, phase)
+    with DeferredInterrupt(may_abort=True) as interrupted:
+        trace = check(Relay, interrupted=interrupted).verdict.trace
+    assert trace.reasons[0] == "no explanation: interrupted"
+    assert FALSE_PREFIX not in trace_to_text(trace)
+    assert (trace.property, trace.steps, trace.loop) == (complete.property, complete.steps, complete.loop)

@@ -23,7 +23,7 @@ from quorate.data.reasons.symmetry import SymmetryDisabled
 from quorate.data.results import CheckResult, ReducedSearch, Removed, Seconds
 from quorate.data.verdict import Inconclusive
 from quorate.host.deadline import Deadline, DeadlineExceeded
-from quorate.host.interrupt import allow_abort
+from quorate.host.interrupt import forbid_abort
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.exploration import Exploration, ProgressAnnotator
@@ -163,7 +163,7 @@ class GroupSearch:
             if initial.stopped is not None:
                 search.insert_initial_states()
             stopped = initial.stopped or run_until_stopped(search.run)
-            allow_abort(allowed=False)
+            forbid_abort()
             total, compile_time = time.perf_counter() - start, compile_time + search.compile_seconds
             builder = _ReducedResultBuilder(
                 model, kernel, search, self.group.properties, stopped, initial.cuts, cache_dir

@@ -18,7 +18,7 @@ from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import UsageError
 from quorate.data.results import Walks
 from quorate.data.verdict import Inconclusive
-from quorate.host.interrupt import allow_abort
+from quorate.host.interrupt import forbid_abort
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.search.bfs import NO_PARENT, PROGRESS_SECONDS, BreadthFirstSearch
@@ -98,7 +98,7 @@ class RandomWalkSearch(BreadthFirstSearch):
         tally.cuts, tally.terminal = list(totals.cuts), totals.ended
         tally.dropped = [before + now for before, now in zip(tally.dropped, totals.dropped, strict=True)]
         if failure is not None:
-            allow_abort(allowed=False)
+            forbid_abort()
             with suppress(StopAtLimit), limiting_steps(self.limits.max_time, self.interrupted):
                 failure = self.shrink(failure)
             tally.violations.append(failure.violation.with_state(self._store_path(failure.path)))

@@ -30,7 +30,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import UsageError
 from quorate.host.deadline import Deadline
-from quorate.host.interrupt import abortable_step
+from quorate.host.interrupt import AbortableStep
 from quorate.host.optional_step import OptionalStep
 
 GAINS = {"removed": "is now checked", "narrower": "covers more instances", "assumption": "needs fewer assumptions"}
@@ -88,7 +88,7 @@ class _BaseReview:
         self.edits = {}
         examiner = EditExaminer([self.previous], self.interrupted)
         note = f"the edits were not compared with {self.previous.base}: interrupted"
-        with abortable_step(self.interrupted, partial(self.notes.append, note)):
+        with AbortableStep(self.interrupted, partial(self.notes.append, note)):
             findings = examiner.examine([(item, find_record(item.check, records)) for item in passed])
             self.edits = dict(zip((item.check.name for item in passed), findings, strict=True))
         self.notes += examiner.notes
@@ -141,7 +141,7 @@ class _BaseReview:
             smallest = min(group, key=search_size)
             subject = f'the steps of "{smallest.check.label}" were not compared with {self.previous.base}'
             on_abort = partial(self.notes.append, f"{subject}: interrupted")
-            with abortable_step(self.interrupted, on_abort), OptionalStep(subject, self.notes.append):
+            with AbortableStep(self.interrupted, on_abort), OptionalStep(subject, self.notes.append):
                 difference, _ = compare_steps(smallest, self.previous, deadline)
                 if not difference.same:
                     self.changed.append(replace(smallest, differences=("the steps changed, but not their number",)))

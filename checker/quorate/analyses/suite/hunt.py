@@ -17,7 +17,7 @@ from quorate.data.results import PropertyResult
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
 from quorate.host.deadline import Deadline
-from quorate.host.interrupt import allow_abort
+from quorate.host.interrupt import forbid_abort
 from quorate.host.optional_step import OptionalStep
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
@@ -93,7 +93,7 @@ class BugHunter:
             target = f" of {join_names(liveness)}" if liveness else ""
             self.notes.append(f"a hunt in {instances} with larger {join_names(free)} found no violation{target}")
             return None
-        allow_abort(allowed=False)
+        forbid_abort()
         assert result.values is not None
         parameters = {**check.parameters, **{name: str(value) for name, value in result.values.items()}}
         trace = result.violation.trace

@@ -33,7 +33,7 @@ from quorate.data.errors import Exit, LoadError, NothingCheckedError, StoppedErr
 from quorate.data.results import Progress
 from quorate.data.verdict import Inconclusive
 from quorate.host.cache import ResultStore
-from quorate.host.interrupt import DeferredInterrupt, abortable_step, allow_abort, stop_signal
+from quorate.host.interrupt import AbortableStep, DeferredInterrupt, forbid_abort, stop_signal
 from quorate.host.optional_step import OptionalStep
 from quorate.host.processes import default_workers
 from quorate.language.loading.snapshot import CHANGED, SourceSnapshot
@@ -236,7 +236,7 @@ class _LaterSteps:
     def step(self, name: str) -> Iterator[None]:
         note = f"{name} was cut short"
         was_interrupted = self.interrupted()
-        with abortable_step(self.interrupted, lambda: self.notes.append(note)):
+        with AbortableStep(self.interrupted, lambda: self.notes.append(note)):
             yield
             # After an earlier Ctrl-C, a step that returns may have had nothing to do.
             if self.interrupted() and not was_interrupted:
@@ -264,7 +264,7 @@ class _SelectedRun:
         self.observer.on_start(checks)
         try:
             for outcome in run_checks(ordered, workers, self._should_stop, self.observer.on_progress, self.cache):
-                allow_abort(allowed=False)
+                forbid_abort()
                 by_name[outcome.check.origin.suite, outcome.check.name] = self._finish(outcome)
         finally:
             self.observer.on_checks_done()

@@ -19,6 +19,7 @@ from quorate.data.trace import StatePath
 from quorate.execution.causes.alternatives import ValuePool
 from quorate.execution.causes.cells import CellEdit, TypedCell, edits_toward, variable_cell
 from quorate.execution.causes.line_budget import LineBudget, LinesExhausted
+from quorate.host.interrupt import abort_if_overdue
 from quorate.language.model import Model
 from quorate.language.types import NetworkType
 
@@ -65,6 +66,7 @@ class CorrectionSearch:
         wanted = not self._evaluate(())
         roots = [cell for side, state in enumerate(states) for cell in self._variables(state, side)]
         for edits in self._candidates(roots):
+            abort_if_overdue()
             if self.is_exhausted:
                 break
             unmarked = [edit for edit in edits if self._is_unmarked(edit)]

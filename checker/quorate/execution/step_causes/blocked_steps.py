@@ -19,6 +19,7 @@ from quorate.execution.message_effects import messages_in_transit
 from quorate.execution.reason import Reason
 from quorate.execution.step_causes.branches import facts_text, false_guard, why_no_effect
 from quorate.execution.step_replay import StepReplay, guard_of
+from quorate.host.interrupt import abort_if_overdue
 from quorate.language.actions import Action, StepDisabled, require
 from quorate.language.duplicating_networks import is_duplicate_delivery
 from quorate.language.model import Model
@@ -101,6 +102,7 @@ class _BlockedStepSearch:
 
     def closest_steps(self, action: Action) -> list[tuple[tuple[int, int], BlockedStep]]:
         """Explain the blocked steps of an action that came closest, each with its distance from being enabled."""
+        abort_if_overdue()
         candidates = sorted(self._candidates(action), key=lambda candidate: candidate.distance)
         steps: dict[str, tuple[tuple[int, int], BlockedStep]] = {}
         for candidate in candidates[: 4 * MAX_STEPS_PER_ACTION]:

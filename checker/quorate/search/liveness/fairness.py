@@ -10,6 +10,7 @@ from numpy.typing import NDArray
 
 from quorate.compiler import ir
 from quorate.execution.fairness_groups import FairnessGroup, group_of_step
+from quorate.host.interrupt import abort_if_overdue
 from quorate.language.model import Model
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.types import Type, version_types
@@ -82,6 +83,7 @@ class EdgeLabels:
         strong = [0]
         for constraint in disjoint:
             if constraint not in self._numbered:
+                abort_if_overdue()
                 self._numbered[constraint] = self._number_groups(constraint)
             own, count = self._numbered[constraint]
             members = np.flatnonzero(own)

@@ -94,6 +94,11 @@ class TransitionGraph:
         if limit is not None and self.search.memory_bytes + size > limit:
             raise StopAtLimit(LimitReached("memory", limit, "graph"))
 
+    def poll(self) -> None:
+        """Raise KeyboardInterrupt if the search is interrupted. Call this only before a violation is known."""
+        if self.search.interrupted():
+            raise KeyboardInterrupt
+
     def _list_edges(self, code: EdgeKernel) -> int:
         """Fill the arrays of the graph, and return the number of edges."""
         search, done = self.search, 0
@@ -109,8 +114,7 @@ class TransitionGraph:
         job[Job.BUFFER], job[Job.ORIGINS] = ctypes.addressof(batch.buffer), ctypes.addressof(batch.origins)
         expanded = search.stats.expanded
         for first in range(0, expanded, MAX_BLOCK_SIZE):
-            if search.interrupted():
-                raise KeyboardInterrupt
+            self.poll()
             job[Job.STRIP], job[Job.FIRST], job[Job.ACTION] = first, first, 0
             job[Job.LIMIT], job[Job.FILLED], job[Job.EDGE_BASE] = min(first + MAX_BLOCK_SIZE, expanded), 0, done
             has_more = 1
@@ -213,6 +217,7 @@ class TransitionGraph:
         scratch = np.zeros(3 * group_count, np.uint64)
         rounds, unsettled = 0, 1
         while unsettled:
+            self.poll()
             order = self.find_sccs(self.states_with_mark(StateMark.INSIDE))
             graph = array_addresses(self.offsets, self.targets, self.labels, self.marks, self.scc_ids, order)
             groups = array_addresses(fairness.groups, fairness.strong)

@@ -41,8 +41,6 @@ def find_fair_orbits(
         candidates = graph.find_fair_states(inside, no_fairness, acceptance, required)
         inside = _without_forced_states(graph, candidates, fairness)
         for threads in thread_graphs(graph, inside.copy(), fairness):
-            if graph.search.interrupted():
-                raise KeyboardInterrupt
             inside[threads.starved_states()] = False
         if not inside.any() or np.array_equal(inside, candidates):
             return inside

@@ -17,7 +17,7 @@ from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.execution.expression_values import show_value
 from quorate.host import shell
 from quorate.host.deadline import Deadline
-from quorate.host.interrupt import abortable_step
+from quorate.host.interrupt import AbortableStep
 from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.params import constant_to_data
@@ -101,7 +101,7 @@ def suggest_reduce(
     if result.states.distinct >= MIN_STATES_TO_SWEEP and cause != "time" and not options.no_z3:
         deadline = Deadline(DEAD_CELL_SECONDS, interrupted or (lambda: False), time.process_time)
     reducible: Sequence[Property] = ()
-    with abortable_step(interrupted or (lambda: False)):
+    with AbortableStep(interrupted):
         reducible = reducible_properties(build, selected, deadline)
     if all(prop.kind == "reachable" for prop in reducible):
         return []

@@ -183,7 +183,6 @@ def _change_section(change: BehaviorChange, anchor: str) -> ChangeSection:
 
 
 def _violation_section(outcome: CheckOutcome, anchor: str) -> ViolationSection:
-    abort_if_overdue()
     assert outcome.counterexample is not None
     check = outcome.check
     name = check.label if check.is_known_violation else check.model
@@ -192,6 +191,7 @@ def _violation_section(outcome: CheckOutcome, anchor: str) -> ViolationSection:
 
 
 def _figure(trace: Trace) -> TraceFigure:
+    abort_if_overdue()
     diagram = build_diagram(trace)
     return TraceFigure(
         diagram.headline,

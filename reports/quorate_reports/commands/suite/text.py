@@ -6,7 +6,7 @@ import itertools
 import os
 from collections import Counter
 from collections.abc import Sequence
-from contextlib import AbstractContextManager, suppress
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -18,7 +18,7 @@ from quorate.data.nouns import pluralize
 from quorate.data.trace import Trace
 from quorate.execution.trace_files.trace_file import sanitize_file_name
 from quorate.execution.trace_files.trace_model_lookup import trace_source
-from quorate.host.interrupt import abort_if_overdue, abortable_step
+from quorate.host.interrupt import AbortableStep, abort_if_overdue
 from quorate.host.optional_step import OptionalStep
 from quorate_reports.cli.save_trace import default_out_folder, try_save_report, try_save_traces
 from quorate_reports.commands.suite.html import REPORT_FILENAME, render_suite_page
@@ -92,9 +92,9 @@ class SuiteTextWriter:
         if report.claim_changes:
             self.page.blank()
 
-    def _abortable(self, step: str) -> AbstractContextManager[None]:
+    def _abortable(self, step: str) -> AbortableStep:
         """Let Ctrl-C end a step that draws diagrams, of which a large suite has dozens."""
-        return abortable_step(lambda: True, lambda: self._cut_short.append(step))
+        return AbortableStep(lambda: True, lambda: self._cut_short.append(step))
 
     def _write_answer(self, report: SuiteReport) -> None:
         page = self.page
