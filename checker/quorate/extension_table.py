@@ -17,6 +17,8 @@ BUILD_DATABASE = "quorate.extensions.database.build:build_database"
 """The model transformation that lowers tables and transactions to variables and actions."""
 EXPLAIN_LOCK_CYCLE = "quorate.extensions.database.lock_cycle:with_lock_cycle"
 """The function that adds the waits of a database deadlock to its trace."""
+CRASH_DATABASE_CLIENT = "quorate.extensions.database.crashes:crash_client"
+"""The function that supplies the database's part of an injected `crash` action."""
 DATABASE_MUTANTS = "quorate.extensions.database.mutants:drop_unique_constraints"
 """The mutation operator for table declarations."""
 

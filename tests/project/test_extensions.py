@@ -1,6 +1,8 @@
 """The model checker works without its extensions, and the tables through which they attach are correct."""
 
+import ast
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -74,3 +76,35 @@ def test_every_hook_can_be_loaded():
 def test_a_missing_module_inside_an_extension_is_not_disguised():
     with pytest.raises(ModuleNotFoundError):
         load_hook("quorate.extensions.database.misspelled")
+
+
+def private_names(path):
+    """Return the private names that a module uses as attributes or in strings, and those that it defines."""
+    used, defined = set(), set()
+    for node in ast.walk(ast.parse(path.read_bytes())):
+        match node:
+            case ast.FunctionDef(name) | ast.Name(name, ast.Store()) | ast.Attribute(_, name, ast.Store()):
+                defined.add(name)
+            case ast.Call(ast.Name("declare" | "setattr"), [_, ast.Constant(str(name)), *_]):
+                defined.add(name)
+            case ast.Call(ast.Attribute(_, "declare" | "method"), [ast.Constant(str(name)), *_]):
+                defined.add(name)
+            case ast.Attribute(_, name) | ast.Constant(str(name)):
+                used.add(name)
+    return [{name for name in names if re.fullmatch(r"_[A-Za-z]\w*", name)} for names in (used, defined)]
+
+
+@pytest.mark.slow
+def test_one_core_module_reads_the_members_that_the_database_generates(repository):
+    """Regression: fault injection looked up `_end_session` by name."""
+    database = repository / "checker/quorate/extensions/database"
+    generated = {name for path in database.rglob("*.py") for name in private_names(path)[1]}
+    own, uses = set(), {}
+    for path in (*repository.glob("checker/quorate/**/*.py"), *repository.glob("reports/quorate_reports/**/*.py")):
+        is_core = "extensions" not in path.relative_to(repository).parts
+        if is_core and generated.intersection(re.findall(r"\b_\w+", path.read_text(encoding="utf-8"))):
+            uses[path], defined = private_names(path)
+            own |= defined
+    assert {"_end_session", "_rollback", "_Client", "_made_steps", "_doing"} <= generated - own
+    readers = {path.name: names for path, used in uses.items() if (names := used & generated - own)}
+    assert list(readers) == ["generated_steps.py"], readers

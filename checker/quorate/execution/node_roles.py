@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from quorate.data.nouns import name_words
 from quorate.data.trace import RECIPIENT_FIELDS
 from quorate.language.actions import Action
+from quorate.language.generated_steps import client_types
 from quorate.language.model import Model
 from quorate.language.types import MapType, NetworkType, NodeType, OptionType, Type, node_types
 
@@ -24,7 +25,7 @@ def participant_types(model: Model) -> list[NodeType]:
     The type's name decides where that is ambiguous, and `Node(data=...)` overrides the inference.
     """
     declared = [kind for kind in node_types(model._meta.types.values()) if _declared_as_data(model, kind) is not True]
-    known = [*_endpoint_types(model), *map(model._resolver.type, getattr(type(model), "_client_types", ()))]
+    known = [*_endpoint_types(model), *client_types(model)]
     acting = [kind for kind in declared if kind.is_party or kind in known or _declared_as_data(model, kind) is False]
     candidates = [kind for kind in declared if kind in acting or not is_data(model, kind)]
     keys = [kind.key_type for kind in model._meta.variables.values() if isinstance(kind, MapType)]

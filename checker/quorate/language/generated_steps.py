@@ -1,21 +1,26 @@
 """The view that searches and reports have of the steps generated for a database model's transactions.
 
-The database extension stores what the core needs as attributes of the model class, and this module reads them.
+The database extension stores what the core needs as attributes of the model class, and only this module reads them.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import join_names
 from quorate.language.properties.base import Property
+from quorate.language.types import Type
 
 UNCAUGHT = "uncaught "
 """The prefix of the string statement that marks the point at which an error leaves a transaction method. The method,
 the exception class and the cause follow, separated by spaces. The marker is also the kind of its coverage site.
 Fingerprints ignore string statements, so the marker does not invalidate a stored search."""
+
+POSITION_VARIABLE = "_doing"
+"""The generated variable that holds each client's position in its transaction."""
 
 
 class DeclaredTransaction:
@@ -25,9 +30,29 @@ class DeclaredTransaction:
         self.body = body
 
 
+def transaction_steps(model: Any) -> dict[str, tuple[str, str]]:
+    """Return the transaction method and the name of the client argument of each step, by action name."""
+    return getattr(model, "_made_steps", None) or {}
+
+
+def plan_dependent_steps(model: Any) -> Collection[str]:
+    """Return the steps that a database server takes only under some query plans."""
+    return getattr(model, "_plan_dependent_steps", ())
+
+
+def inlined_attributes(cls: type) -> Collection[str]:
+    """Return the names of the attributes whose definitions were copied into the steps of exactly this class."""
+    return vars(cls)["_inlined"].values if "_inlined" in vars(cls) else ()
+
+
+def client_types(model: Any) -> list[Type]:
+    """Return the types whose values run transactions."""
+    return [model._resolver.type(declared) for declared in getattr(type(model), "_client_types", ())]
+
+
 def transaction_of(model: Any, action: str) -> str | None:
     """Return the name of the transaction method that `action` is a step of, or None for any other action."""
-    steps: dict[str, tuple[str, str]] = getattr(model, "_made_steps", None) or {}
+    steps = transaction_steps(model)
     return steps[action][0] if action in steps else None
 
 
@@ -90,8 +115,9 @@ def removed_step_label(action: str) -> str:
 
 def client_positions(model: Any, state: Any) -> dict[Any, str]:
     """Return each client's position: "idle", or the name of its next step, followed by `_waits` if it has started."""
+    positions = state[POSITION_VARIABLE]
     is_numbered = len(model._client_types) > 1
-    return {model._who(client) if is_numbered else client: place.name for client, place in state["_doing"].items()}
+    return {model._who(client) if is_numbered else client: place.name for client, place in positions.items()}
 
 
 def _has_no_wait_cycle(self: Any) -> bool:
@@ -104,12 +130,12 @@ NO_LOCK_CYCLE = Property("invariant", _has_no_wait_cycle, given="no database dea
 
 def with_lock_cycle_check(model: Any, properties: tuple[Property, ...], *, deadlock: bool) -> tuple[Property, ...]:
     """Return the properties to compile for a search, followed by `NO_LOCK_CYCLE` if it detects database deadlocks."""
-    return (*properties, NO_LOCK_CYCLE) if deadlock and getattr(model, "_made_steps", None) else properties
+    return (*properties, NO_LOCK_CYCLE) if deadlock and transaction_steps(model) else properties
 
 
 def explain_lock_cycle(view: Any) -> tuple[str, ...]:
     """Return a trace's reasons for a database deadlock, or () if there is none. `view` is a model bound to a state."""
-    if not getattr(view, "_made_steps", None):
+    if not transaction_steps(view):
         return ()
     clients = [client for client in view._Client if view._is_deadlocked(client)]
     names = [repr(view._who(client) if len(view._client_types) > 1 else client) for client in clients]

@@ -183,3 +183,15 @@ def define_is_deadlocked(Any: Any) -> None:
             if v is not None and v != w:
                 v = self._waits[v]
         return v == w
+
+
+@template
+def abort_session(self: Any, CLIENT: Any) -> None:
+    """Abort the transaction of a client that crashes. ABORT also releases any session-level locks."""
+    self.ABORT(CLIENT)
+
+
+@template
+def client_number(self: Any, i: Any) -> Any:
+    """Return the client number of node `i` when the database has clients of several types."""
+    return i.index + self.FIRST

@@ -67,18 +67,6 @@ def reset_entry(self: Any, KEY: Any, VALUE: Any) -> None:
 
 
 @template
-def rollback(self: Any, CLIENT: Any) -> None:
-    """Abort the database transaction of a client that crashes. ABORT also releases any session-level locks."""
-    self.ABORT(CLIENT)
-
-
-@template
-def client_number(self: Any, i: Any) -> Any:
-    """Return the client number of node `i` when the database has clients of several types."""
-    return i.index + self.FIRST
-
-
-@template
 def partition(Base: Any) -> None:
     """Define the actions that split the network into two sides and eventually heal it."""
 

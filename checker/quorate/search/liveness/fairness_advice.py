@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from quorate.language.generated_steps import plan_dependent_steps, transaction_steps
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.properties.fairness import FairnessSpec
@@ -17,7 +18,7 @@ FairnessEdits = tuple[tuple[str, tuple[str, ...]], ...]
 
 def suggest_fairness_edits(missing: Constraints, model: Model, holds: FairnessOracle) -> FairnessEdits | None:
     """Return the declarations that add the missing fairness to a model, or None if they cannot be written."""
-    transactions: Mapping[str, tuple[str, str]] = getattr(model, "_made_steps", None) or {}
+    transactions = transaction_steps(model)
     processes = {name: member for name, member in model._declared.items() if isinstance(member, Process)}
     undecorated = {*transactions, *(step for process in processes.values() for step in process.steps)}
     undecorated |= {action.name for action in model._meta.actions if is_generated_tick(action)}
@@ -69,7 +70,7 @@ def _method_fairness_options(
         for name, process in processes.items()
     }
     for step, (name, client) in transactions.items():
-        if step not in getattr(model, "_plan_dependent_steps", ()):
+        if step not in plan_dependent_steps(model):
             methods.setdefault(name, []).append(FairnessSpec("weak", (step,), (client,)))
     return methods
 

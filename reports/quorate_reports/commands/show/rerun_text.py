@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import assert_never
 
 from quorate.execution.rerun_outcome import Blocked, Gone, Rerun, Still, Undecided
+from quorate.language.generated_steps import POSITION_VARIABLE
 from quorate_reports.text.console import BAD, GOOD, WARN, TextPage
 from quorate_reports.text.trace import change_segments, write_source_excerpt
 from quorate_reports.text.values import diff_states, format_call, printable
@@ -48,7 +49,7 @@ def write_replay(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) 
 def _write_differences(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) -> None:
     # A database model keeps its locks and the progress of its transactions in hidden variables.
     names = (*replay.recorded.steps[0].state, *replay.gained)
-    generated = {name for name in names if name.startswith("_")} if "_doing" in names else set()
+    generated = {name for name in names if name.startswith("_")} if POSITION_VARIABLE in names else set()
     differences: Sequence[tuple[str, tuple[str, ...]]] = (
         ("gained the variables", tuple(name for name in replay.gained if name not in generated)),
         ("lost the variables", tuple(name for name in replay.lost if name not in generated)),
