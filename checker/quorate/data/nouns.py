@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 
-WORD = re.compile(r"[A-Z]+(?![a-z])\d*|[^\W_][^\WA-Z_]*")
-"""A word of an identifier: `TLS` and `Client` in `TLSClient`."""
+WORD = re.compile(r"A+(?!a)0*|[Aax0][ax0]*")
+"""A word of an identifier, such as `TLS` or `Client` in `TLSClient`. It matches the results of `_character_class`."""
 VOWEL_LETTER_NAMES = "AEFHILMNORSX"
 """The letters whose names start with a vowel sound: "an N", but "a P"."""
 VOWEL_SOUND = re.compile(r"[aio]|e(?!u)|u(?!ni(?![nmd])|[^aeiounp][aeiou])|hour|honest|honor", re.IGNORECASE)
@@ -20,12 +21,22 @@ def name_words(name: str) -> list[str]:
     >>> name_words("TLSClient"), name_words("resource_manager")
     (['TLS', 'client'], ['resource', 'manager'])
     """
-    return [word if word.isupper() else word.lower() for word in WORD.findall(name)] or [name]
+    classes = "".join(map(_character_class, name))
+    words = [name[match.start() : match.end()] for match in WORD.finditer(classes)]
+    return [word if word.isupper() else word.lower() for word in words] or [name]
+
+
+def _character_class(char: str) -> str:
+    """Return `A` for upper case, `a` for lower case, `0` for a digit, `x` for no case, and `_` for a separator."""
+    if char == "_" or not f"a{char}".isidentifier():
+        return "_"
+    return {"Lu": "A", "Lt": "A", "Ll": "a", "Nd": "0"}.get(unicodedata.category(char), "x")
 
 
 def with_article(phrase: str) -> str:
     """Precede a phrase with "a" or "an", according to the pronunciation of its first word."""
-    word = name_words(phrase)[0]
+    # Decomposition separates a vowel from its accent.
+    word = unicodedata.normalize("NFD", name_words(phrase)[0])
     is_spelled = len(word) == 1 or (word.isupper() and (len(word) <= 3 or not re.search("[AEIOU]", word)))
     is_vowel = word[:1].upper() in VOWEL_LETTER_NAMES if is_spelled else VOWEL_SOUND.match(word)
     return f"{'an' if is_vowel else 'a'} {phrase}"

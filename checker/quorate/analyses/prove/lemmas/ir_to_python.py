@@ -278,7 +278,7 @@ class PythonWriter:
 
     def _over_parameters(self, text: str) -> str:
         literal_counts = self.model._meta.literal_counts()
-        return re.sub(r"\b[A-Za-z_]\w*", lambda n: f"len(m.{n[0]})" if n[0] in literal_counts else f"m.{n[0]}", text)
+        return re.sub(r"\b[^\W\d]\w*", lambda n: f"len(m.{n[0]})" if n[0] in literal_counts else f"m.{n[0]}", text)
 
 
 def _system_with_named_constants(build: ModelBuild) -> ir.System:

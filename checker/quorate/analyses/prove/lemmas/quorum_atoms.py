@@ -11,7 +11,7 @@ from quorate.analyses.prove.lemmas.type_atoms import BOUND_VARIABLE, Atom, AtomG
 from quorate.analyses.prove.parameterized.parametric_model import protocol_settings
 from quorate.language.types import IntType, NodeType, SetType, Type
 
-CONSTANT_PART = r"(?:m\.\w+|len(?=\(m\.[A-Z]\w*\))|[\d +*/()-])"
+CONSTANT_PART = r"(?:m\.\w+|len(?=\(m\.[^\Wa-z_]\w*\))|[\d +*/()-])"
 QUORUM_TEST = re.compile(rf"(\d+ \* )?(?:len|sum)\(.*\) (>=|>) ({CONSTANT_PART}*m\.\w+{CONSTANT_PART}*)")
 """A comparison of a count with an expression over the model's constants."""
 
