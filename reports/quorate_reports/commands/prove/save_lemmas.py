@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import ast
+import keyword
 import re
 import sys
+import unicodedata
 from collections.abc import Sequence
+from importlib.machinery import FrozenImporter
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError
 from quorate.host.user_files import write_user_file
-from quorate.language.loading.importer import MODULE_PREFIX
+from quorate.language.loading.importer import MODULE_PREFIX, QUORATE_PACKAGES
 
 if TYPE_CHECKING:
     from quorate.data.results import FoundLemma
@@ -21,9 +25,10 @@ GENERATED_PREFIX, LEGACY_PREFIX = '"""Inferred lemmas for ', '"""What is always 
 
 
 def validate_save_path(file: Path) -> None:
-    """Raise UsageError if `file` lacks the `.py` suffix, or exists and is not a generated lemma file."""
+    """Raise UsageError if `file` cannot be imported, or exists and is not a generated lemma file."""
     if file.suffix != ".py":
         raise UsageError(f"--save needs a .py file, not {file}", hint=f"use --save {file.with_suffix('.py').name}")
+    _require_importable(file)
     if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(
         (GENERATED_PREFIX, LEGACY_PREFIX)
     ):
@@ -31,7 +36,7 @@ def validate_save_path(file: Path) -> None:
 
 
 def save_lemmas(file: Path, model: Model, lemmas: Sequence[FoundLemma]) -> None:
-    """Write lemmas to `file` as a Python module. Raises UsageError if the write fails."""
+    """Write lemmas to `file` as a Python module. Raises UsageError if it could not load, or the write fails."""
     content = format_lemma_module(file.stem, model, lemmas).encode()
     try:
         # The file may have been created or replaced during the proof.
@@ -48,26 +53,63 @@ def format_lemma_module(name: str, model: Model, lemmas: Sequence[FoundLemma]) -
     from quorate.analyses.prove.lemmas.bound_variables import enum_globals
 
     text = "\n\n".join(lemma.source for lemma in lemmas)
-    modules = set()
+    used = [node.id for node in ast.walk(ast.parse(text)) if isinstance(node, ast.Name)]
+    taken: dict[str, str | None] = dict.fromkeys(["found", "invariant", *used, *(lemma.name for lemma in lemmas)])
+    imports = set()
     for enum, kind in enum_globals(model).items():
-        module = _importable_name(kind.__module__)
-        text, uses = re.subn(rf"(?<![\w.]){enum}\.", f"{module}.{enum}.", text)
-        modules |= {module} if uses else set()
-    imports = [*(f"import {module}" for module in sorted(modules)), "from quorate import invariant"]
+        use = re.compile(rf"(?<![\w.]){enum}\.")
+        if use.search(text):
+            statement, alias = _import_statement(_importable_name(kind.__module__), taken)
+            imports.add(statement)
+            text = use.sub(f"{alias}.{enum}.", text)
+    usage = f"from {name} import found" if _is_identifier(name) else f"found = __import__({name!r}).found"
     lines = [
         f"{GENERATED_PREFIX}{type(model).__name__}, written by `quorate prove`.",
         "",
-        f"To use them, add `from {name} import found` to the model's file and `lemmas = found` to its class.",
+        f"To use them, add `{usage}` to the model's file and `lemmas = found` to its class.",
         '"""',
         "",
-        *imports,
+        *sorted(line for line in imports if line.startswith("import ")),
+        "from quorate import invariant",
+        *sorted(line for line in imports if not line.startswith("import ")),
         f"\n\n{text}\n",
         f"found = [{', '.join(lemma.name for lemma in lemmas)}]",
     ]
     return "\n".join(lines) + "\n"
 
 
+def _import_statement(module: str, taken: dict[str, str | None]) -> tuple[str, str]:
+    """Return a statement that imports a module, and the name by which code then refers to it.
+
+    `taken` maps each name in use to the module that it denotes, or to None. It receives the new name.
+    """
+    is_valid = all(map(_is_identifier, module.split(".")))
+    package = module.partition(".")[0]
+    if is_valid and taken.setdefault(package, package) == package:
+        return f"import {module}", module
+    alias = re.sub(r"[^A-Za-z0-9]", "_", f"module_{module}")
+    while taken.setdefault(alias, module) != module:
+        alias += "_"
+    return (f"import {module} as {alias}" if is_valid else f"{alias} = __import__({module!r})"), alias
+
+
+def _is_identifier(name: str) -> bool:
+    """Return True if an `import` statement can spell a name. Python normalizes identifiers, but not file names."""
+    return name.isidentifier() and not keyword.iskeyword(name) and unicodedata.is_normalized("NFKC", name)
+
+
 def _importable_name(module: str) -> str:
     """Return a module's importable name, without the internal prefix given to modules loaded from a file path."""
     file = getattr(sys.modules.get(module), "__file__", None)
-    return Path(file).stem if file is not None and module.startswith(MODULE_PREFIX) else module
+    if file is None or not module.startswith(MODULE_PREFIX):
+        return module
+    _require_importable(Path(file))
+    return Path(file).stem
+
+
+def _require_importable(file: Path) -> None:
+    """Raise UsageError unless importing the stem of a file's name finds that file."""
+    is_builtin = file.stem in (*sys.builtin_module_names, *QUORATE_PACKAGES) or FrozenImporter.find_spec(file.stem)
+    if file.suffix != ".py" or "." in file.stem or is_builtin:
+        hint = "use a name that has no dot before `.py`, and is not that of a built-in module"
+        raise UsageError(f"cannot save lemmas, because Python cannot import {file.name}", hint=hint)
