@@ -51,7 +51,7 @@ LITERAL_TYPES = {type(None), type(...), bool, float, str, bytes, range, Fraction
 IGNORED_ATTRIBUTES = {
     *("__dict__", "__weakref__", "__annotations__", "__annotate_func__", "__annotations_cache__", "__firstlineno__"),
     *("__builtins__", "__spec__", "__loader__", "__path__", "__slotnames__", "_abc_impl", "_class_with_history"),
-    SOURCES_KEY,
+    *("__annotate__", "__classdictcell__", SOURCES_KEY),
 }
 """Python's bookkeeping, and what is derived from the other attributes on first use."""
 Label = tuple[type, str, int]
@@ -115,6 +115,9 @@ class ObjectGraph:
             return f"({','.join(map(self._refer, value))})"
         if kind is frozenset:
             return f"set{self._refer(tuple(sorted(value, key=repr)))}"
+        if kind is slice:
+            # Since Python 3.14, a slice such as `[1:]` is among the constants of a function.
+            return f"slice{self._refer((value.start, value.stop, value.step))}"
         if kind is Span:
             self.spans.append(value)
             return "span"

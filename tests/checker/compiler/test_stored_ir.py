@@ -323,3 +323,33 @@ def test_a_dependency_that_no_name_in_the_bytecode_shows_is_not_missed(case):
         Path("edited.py").write_text(version)
         build = new_run()
         assert_same_ir(build, build.model)
+
+
+@pytest.mark.parametrize("first_line", ["", "from __future__ import annotations"])
+@pytest.mark.parametrize("header", ["@dataclass(frozen=True)\nclass Entry:", "class Entry(NamedTuple):"])
+def test_code_with_an_annotated_class_and_a_slice_is_stored(first_line, header, lowered):
+    """Python 3.14 adds functions and cells to such a class, and makes a constant of the slice."""
+    text = f"""{first_line}
+from dataclasses import dataclass
+from typing import Annotated, NamedTuple
+from quorate import Int, Model, Seq, action
+
+{header}
+    term: Annotated[int, Int(0, 1)]
+
+    def next(self) -> int:
+        return 1 - self.term
+
+class M(Model):
+    log = Seq(Entry, 2, init=())
+
+    @action
+    def append(self):
+        self.log = self.log[1:]
+        self.log.append(Entry(Entry(0).next()))
+"""
+    for version, is_new in ((text, True), (text + "# a comment", False), (text.replace("[1:]", "[:1]"), True)):
+        Path("edited.py").write_text(version)
+        lowered.clear()
+        new_run().system()
+        assert ("append" in lowered) == is_new
