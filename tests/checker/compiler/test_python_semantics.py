@@ -149,3 +149,12 @@ def test_a_local_is_not_captured_by_a_new_version(model):
     body = "_version_1 = 9\nv = self.Ver.new()\nself.x = _version_1\nself.uses[self.Ver.new() > v] += 1"
     members = "import quorate as q\nVer = q.Version(3)\nuses = q.Map(q.Bool(), Small, init=0)\ndel q"
     assert "not_nine fails" in str(check(model(body, members)))
+
+
+@pytest.mark.slow
+def test_a_string_in_a_tuple_denotes_the_expected_member(model):
+    members = "import quorate as q\nseen = q.Set(q.Tuple(['add', 'remove'], Small), init=set())\ndel q"
+    body = "self.seen.add(('remove', 1))\nself.x = 9 * sum(n for op, n in self.seen if op == 'remove')"
+    example = model(body, members)
+    compile_model(example)
+    assert "not_nine fails after 1 step" in str(check(example, audit=True))
