@@ -10,6 +10,7 @@ from validating import skip_validation
 
 import quorate
 from quorate import (
+    Assume,
     Bool,
     Bound,
     History,
@@ -509,3 +510,26 @@ def test_two_node_types_of_one_name_have_no_parameterized_proof():
     result = quorate.prove(HidesNodeType, unbounded=["nodes", "threshold"], workers=1)
     assert not result
     assert "two node types" in result.refused[0].message
+
+
+class UpToNine(Log):
+    """Violated with k=10, which cannot be set."""
+
+    k = Param(3, minimum=1, maximum=9)
+
+    @invariant
+    def short(self):
+        return len(self.log) <= 9
+
+
+class AssumedUpToNine(UpToNine):
+    small = Assume(9, at_least=UpToNine.k)
+
+
+@pytest.mark.slow
+def test_a_proof_assumes_an_upper_limit_only_if_its_scope_names_it():
+    """A `maximum` is not part of the scope, so a proof must not rely on it."""
+    assert not attempt(UpToNine()).goals
+    assumed = attempt(AssumedUpToNine())
+    assert assumed.goals
+    assert assumed.assumptions.scope.restrictions == ("1 <= k <= 9",)
