@@ -2,22 +2,37 @@
 
 from __future__ import annotations
 
+import itertools
 import types
 import typing
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from operator import is_
 from typing import Any
 
 from quorate.data.errors import DeclarationError
 
 MAX_DEPTH = 30
+MAX_COMPONENTS = 2**14
+"""The limit on the components of a type, counted as if each use of a named type were written out. Many analyses visit
+every component, and a few lines can declare exponentially many."""
 
 
-def plain_annotation(annotation: Any, evaluate: Callable[[str], Any] | None = None, depth: int = 0) -> Any:
+def check_component_count(count: int) -> None:
+    if count > MAX_COMPONENTS:
+        message = f"this type is too large: it has more than {MAX_COMPONENTS:,} components"
+        raise DeclarationError("Q016", message, "use fewer fields, or fewer levels of nesting")
+
+
+def plain_annotation(annotation: Any, evaluate: Callable[[str], Any] | None = None) -> Any:
     """Return an annotation without `Final`, `NewType` and the aliases of `type` statements, at any depth.
 
-    `evaluate` returns the value of a quoted part. Raise DeclarationError for an alias that contains itself.
+    `evaluate` returns the value of a quoted part. Raise DeclarationError if it contains itself, or is too large.
     """
+    return _simplify(annotation, evaluate, 0, itertools.count(1))
+
+
+def _simplify(annotation: Any, evaluate: Callable[[str], Any] | None, depth: int, visits: Iterator[int]) -> Any:
+    check_component_count(next(visits))
     if depth > MAX_DEPTH:
         raise DeclarationError("Q003", "this type contains itself", "keep the values in a Seq or a Map")
     origin = typing.get_origin(annotation)
@@ -31,9 +46,9 @@ def plain_annotation(annotation: Any, evaluate: Callable[[str], Any] | None = No
     elif origin in (typing.Annotated, typing.Union, types.UnionType, set, frozenset, tuple):
         # A string among the metadata is a comment.
         count = 1 if origin is typing.Annotated else len(items)
-        parts = [plain_annotation(item, evaluate if k < count else None, depth + 1) for k, item in enumerate(items)]
+        parts = [_simplify(item, evaluate if k < count else None, depth + 1, visits) for k, item in enumerate(items)]
         generic: Any = typing.Union if origin is types.UnionType else origin
         return annotation if all(map(is_, parts, items)) else generic[tuple(parts)]
     else:
         return annotation
-    return plain_annotation(inner, evaluate, depth + 1)
+    return _simplify(inner, evaluate, depth + 1, visits)

@@ -1,11 +1,14 @@
-"""The limit on the work of lowering one action or property, which inlining can make exponential in the source."""
+"""The limits on the work of lowering one action or property, which can be exponential in the source."""
 
 from __future__ import annotations
 
 import ast
 
+from quorate.compiler import ir
 from quorate.compiler.lowering.context import LoweringContext
+from quorate.compiler.lowering.scope import Lowered
 from quorate.data.errors import Diagnostic, LoadError
+from quorate.language.annotation_forms import MAX_COMPONENTS
 
 MAX_EXPRESSIONS = 25_000
 """The limit on the expressions lowered in all passes. The bundled models reach about 2,500."""
@@ -32,3 +35,11 @@ def count_expression(ctx: LoweringContext, node: ast.expr) -> None:
     hint = "each call of a helper is inlined: store a repeated result in a local, or replace repeated calls with a loop"
     diagnostic = Diagnostic("Q113", message, function.name_span(), hint)
     raise LoadError(f"{type(ctx.model).__name__} is too large to compile", diagnostics=(diagnostic,))
+
+
+def with_bounded_type(ctx: LoweringContext, value: Lowered, node: ast.expr) -> Lowered:
+    """Return a constructed value, unless its type is too large. Each `pair = (pair, pair)` doubles that type."""
+    if isinstance(value, ir.Expr) and value.type.component_count > MAX_COMPONENTS:
+        construct = f"a value with more than {MAX_COMPONENTS:,} components"
+        raise ctx.unsupported(node, construct, "use fewer levels of nesting", is_limit=True)
+    return value

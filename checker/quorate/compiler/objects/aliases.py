@@ -9,6 +9,13 @@ from typing import NamedTuple
 from quorate.compiler.objects.marks import SourceNode
 from quorate.compiler.objects.paths import ANY, NEW, SIZE, Path, PathKey, Root, Step, is_exact, map_keys, precedes
 
+MAX_ALIASES = 10_000
+"""The limit on the aliases at one point of a step. Each `pair = (pair, pair)` multiplies their number."""
+
+
+class TooManyAliasesError(Exception):
+    """An assignment that exceeds `MAX_ALIASES`. Its argument is the span of the statement."""
+
 
 class Origin(NamedTuple):
     """The `part` of a value that may be the object at `source`. A value without origins is new throughout."""
@@ -160,6 +167,8 @@ class AliasTracker:
                 aliases.append(Alias(held, held, own_link))
             missed = [(path, doubt) for path, doubt in self.facts.stale if self.overlap(path, source)]
             self.add(aliases, [((*held, *path[len(source) :]), doubt) for path, doubt in missed])
+            if len(self.facts.aliases) > MAX_ALIASES:
+                raise TooManyAliasesError(link.source.span)
 
     def remove(self, place: Path, *, only_parts: bool = False) -> None:
         """Drop the facts about what a place held. They stay if the path may denote several places."""

@@ -6,7 +6,7 @@ from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
-from quorate.compiler.objects.aliases import Doubt
+from quorate.compiler.objects.aliases import Doubt, TooManyAliasesError
 from quorate.compiler.objects.marks import ObjectMarks, SourceNode
 from quorate.compiler.objects.paths import Path, PathKey
 from quorate.compiler.objects.provenance import Provenance
@@ -24,7 +24,10 @@ def analyze_objects(
     if isinstance(part, ir.PropertyIR) and not marks.has_local_writes:
         # Without a write, no copy can become stale.
         return ObjectEffects(), []
-    analysis = Provenance(model, part, marks, start)
+    try:
+        analysis = Provenance(model, part, marks, start)
+    except TooManyAliasesError as error:
+        return ObjectEffects(), [_too_many_aliases_error(*error.args)]
     missed = []
     errors = [_unknown_origin_error(analysis.writes[number].source.span) for number in analysis.unexplained_writes]
     for doubt in analysis.tracker.doubts:
@@ -94,6 +97,11 @@ def _doubt_error(origin: Span, write: Span) -> CompileError:
     message = f"this may change an object that has a second name from line {origin.line}, which is used later"
     hint = f"copy the object in line {origin.line}, or make the change before that line"
     return CompileError("Q509", message, write, hint, is_limit=True)
+
+
+def _too_many_aliases_error(span: Span) -> CompileError:
+    message = "this value holds too many references to the same objects"
+    return CompileError("Q509", message, span, "use fewer levels of nesting", is_limit=True)
 
 
 def _unknown_origin_error(write: Span) -> CompileError:
