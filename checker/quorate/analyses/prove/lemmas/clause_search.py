@@ -108,21 +108,21 @@ class ClauseSearch:
         claim = self._open_claim()
         while claim is not None:
             with self.budget.round():
-                self._block_cti(claim)
-                while isinstance(claim := self._open_claim(), tuple):
-                    self._block_cti(claim)
+                while True:
+                    # Freeing `step` before the next query would change z3's term ids, and so which lemmas are found.
+                    step = self.checker.last_cti()
+                    clauses = self._blocking_clauses(step, claim)
+                    if clauses:
+                        self.lemmas += clauses
+                        self._report_progress(step.action, claim)
+                    else:
+                        self._abandon(step, claim)
+                    claim = self._open_claim()
+                    if not isinstance(claim, tuple):
+                        break
 
     def _open_claim(self) -> Claim | None:
         return self._first_non_inductive(self.claims) if self.goals else None
-
-    def _block_cti(self, claim: Claim) -> None:
-        step = self.checker.last_cti()
-        clauses = self._blocking_clauses(step, claim)
-        if clauses:
-            self.lemmas += clauses
-            self._report_progress(step.action, claim)
-        else:
-            self._abandon(step, claim)
 
     def _abandon(self, step: CtiStep, claim: Claim) -> None:
         """Drop a hypothesis whose CTI no clause can distinguish from a reachable state. If it is a lemma, treat the
