@@ -36,11 +36,11 @@ from quorate.extensions.repair.repair import DEFAULT_REPAIR_SECONDS, mend
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Mend
 from quorate.language.actions import ActionDeclaration
+from quorate.language.inspection.referenced_names import names_used_by_actions
 from quorate.language.loading.finder import _base_model, find_model, find_models, installed_model_names
 from quorate.language.model import Model, derive_model, user_classes
 from quorate.language.params import BinaryExpression, Param
 from quorate.language.processes.declarations import Process
-from quorate.language.referenced_names import names_used_by_actions
 from quorate.language.source.parse_cache import referenced_names
 
 TEXT = (FunctionType, ActionDeclaration, Process, BinaryExpression, Param)

@@ -17,8 +17,8 @@ from quorate.analyses.diff.results import Difference
 from quorate.analyses.show.results import StateGraph
 from quorate.codegen.packing.layout import LayoutReport
 from quorate.data import proof_results, results, trace, verdict
-from quorate.execution.explain_step import Attempt
-from quorate.execution.reason import Reason
+from quorate.execution.explanation.explain_step import Attempt
+from quorate.execution.explanation.reason import Reason
 from quorate.execution.rerun_outcome import Rerun
 from quorate.extensions.logs.log_check import LogResult
 from quorate.extensions.probabilistic.results import Answer, ChanceResult, Estimate

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.language.interpreter import Interpreter
+from quorate.language.runtime.interpreter import Interpreter
 
 
 def module(name):

@@ -24,7 +24,7 @@ from quorate.codegen.step_invariants import StepResult
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
 from quorate.language.actions import StepDisabled, StepPruned
-from quorate.language.runtime_errors import classify_exception
+from quorate.language.runtime.runtime_errors import classify_exception
 
 BUFFER = 1 << 14
 COVERAGE_WORDS = 1024

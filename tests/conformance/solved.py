@@ -7,7 +7,7 @@ successors are found by enumerating z3's solutions for the post-state.
 import z3
 
 from quorate.compiler.build import ModelBuild
-from quorate.execution.explain_property import explain_property
+from quorate.execution.explanation.explain_property import explain_property
 from quorate.smt.encoding import ModelEncoding
 from quorate.smt.terms import not_, or_, to_z3_bool
 

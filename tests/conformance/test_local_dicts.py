@@ -7,7 +7,7 @@ import pytest
 
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
-from quorate.execution.explain_property import explain_property
+from quorate.execution.explanation.explain_property import explain_property
 from quorate.search.symmetry.static_check import find_asymmetries
 
 MODEL = """

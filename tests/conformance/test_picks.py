@@ -171,7 +171,7 @@ def test_enabled_refuses_an_action_that_picks(model):
 
 
 def test_too_many_orders_are_refused(model, monkeypatch):
-    monkeypatch.setattr("quorate.language.picks.MAX_RUNS", 5)
+    monkeypatch.setattr("quorate.language.runtime.picks.MAX_RUNS", 5)
     instance = model("while s:\n    s.pop()")
     with pytest.raises(LoadError, match="more than 5 ways"):
         instance.successors(instance.initial_states()[0])

@@ -31,7 +31,7 @@ RESULT_MODULES = (
     "quorate.analyses.mutation.file_change",
     "quorate.extensions.repair.results",
     "quorate.analyses.show.results",
-    "quorate.execution.explain_step",
+    "quorate.execution.explanation.explain_step",
     "quorate.execution.rerun_outcome",
 )
 

@@ -21,7 +21,7 @@ from quorate.analyses.disk_search.search_directory import SearchDirectory
 from quorate.codegen.coverage import plan_coverage
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import QuorateError
-from quorate.language.generated_steps import with_lock_cycle_check
+from quorate.language.transform.generated_steps import with_lock_cycle_check
 
 HERE = Path(__file__).parent
 RECORDER = runpy.run_path(str(HERE / "shipped_searches.py"))

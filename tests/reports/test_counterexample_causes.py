@@ -26,8 +26,8 @@ from quorate import (
 )
 from quorate.data.trace import BlockedStep
 from quorate.data.verdict import Violated
-from quorate.execution import participants
-from quorate.execution.explain_violation import without_fairness_notes
+from quorate.execution.explanation.explain_violation import without_fairness_notes
+from quorate.execution.trace_building import participants
 from quorate.execution.trace_files.load_trace import read_trace
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
 from quorate_reports.diagrams.sequence.diagram import build_diagram

@@ -28,7 +28,7 @@ from quorate import (
     require,
     step_invariant,
 )
-from quorate.execution.explain_property import explain_expression
+from quorate.execution.explanation.explain_property import explain_expression
 from quorate.execution.state_expression import StateExpression
 from quorate_reports.text.trace import trace_to_text
 

@@ -57,7 +57,7 @@ def _inherits_several_lists(model: Model) -> bool:
     if all(len(base.__bases__) < 2 for base in type(model).__mro__):
         return False
     # Most models have one base, so `inheritance` is imported lazily.
-    from quorate.language.inheritance import inherits_several_lists
+    from quorate.language.construction.inheritance import inherits_several_lists
 
     return inherits_several_lists(type(model))
 

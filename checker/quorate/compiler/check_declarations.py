@@ -15,10 +15,10 @@ from quorate.compiler.redeclared_types import stale_receiver_errors
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Diagnostic, Span, did_you_mean
 from quorate.language.actions import Action
-from quorate.language.call_graph import definition_tree
-from quorate.language.declaration_hints import MISSING_KEYS_HINT
+from quorate.language.code_analysis.call_graph import definition_tree
+from quorate.language.construction.initial_value_hints import suggest_init
+from quorate.language.hints.declaration_hints import MISSING_KEYS_HINT
 from quorate.language.history.effects import reads_history
-from quorate.language.initial_value_hints import suggest_init
 from quorate.language.model import Model, user_classes
 from quorate.language.properties.base import Property
 from quorate.language.source.locations import (
@@ -28,9 +28,9 @@ from quorate.language.source.locations import (
     names_read_in_classes,
     redefined_methods,
 )
+from quorate.language.type_forms.whole_types import EveryValue
 from quorate.language.types import BagType, BoolType, MapType, NodeType, OptionType, SeqType, SetType, Type
 from quorate.language.types.maps import MISSING_KEY
-from quorate.language.whole_types import EveryValue
 
 
 def declaration_span(model: Model, name: str) -> Span | None:

@@ -6,7 +6,7 @@ import ast
 from collections.abc import Iterator
 
 from quorate.data.errors import Diagnostic
-from quorate.language.declaration_hints import DECORATORS, LTL_USAGE
+from quorate.language.hints.declaration_hints import DECORATORS, LTL_USAGE
 from quorate.language.source.locations import assigned_expressions, node_span
 
 BOOLEAN_OPERATORS: dict[type[ast.AST], tuple[str, str]] = {

@@ -11,7 +11,7 @@ import re
 from collections.abc import Callable, Collection, Sequence
 
 from quorate.data.errors import Diagnostic
-from quorate.language.initial_value_hints import missing_init_error, possible_variables
+from quorate.language.construction.initial_value_hints import missing_init_error, possible_variables
 from quorate.language.model import Model, user_classes
 
 

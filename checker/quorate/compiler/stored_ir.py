@@ -25,9 +25,9 @@ from quorate.data.errors import Span
 from quorate.host.cache import ResultStore
 from quorate.host.digest import digest
 from quorate.host.question import UndescribableError
-from quorate.language.call_graph import definition_tree, named_functions, tree_nodes
+from quorate.language.code_analysis.call_graph import definition_tree, named_functions, tree_nodes
+from quorate.language.loading.object_graph import ObjectGraph
 from quorate.language.model import Model
-from quorate.language.object_graph import ObjectGraph
 from quorate.language.source.scopes import is_local
 from quorate.language.transform.generated_functions import generated_tree
 

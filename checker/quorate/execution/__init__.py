@@ -1,3 +1,5 @@
-"""Native execution: running a model in CPython to replay traces and to explain properties and steps. Start with
-`native_run`, which defines an execution; `rerun` replays a saved trace, and `explain_property` finds the subexpression
-that decides a property."""
+"""Native execution: running a model in CPython to replay traces and to match steps.
+
+Start with `native_run.py`, which defines an execution; `rerun.py` replays a saved trace. `trace_building/` turns an
+execution into a trace, and `explanation/` says why it violates a property.
+"""

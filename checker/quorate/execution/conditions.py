@@ -14,7 +14,7 @@ from quorate.data.errors import LoadError
 from quorate.data.trace import Fault
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.runtime_errors import fault_from_exception
+from quorate.language.runtime.runtime_errors import fault_from_exception
 from quorate.language.state import State
 
 Condition = Callable[..., Any]
@@ -41,7 +41,7 @@ class ConditionError(LoadError):
     def fault(self) -> Fault:
         """The error as a `Fault`, with the values that the failing statement read."""
         # Imported lazily: most checks never explain an error.
-        from quorate.execution.explain_step import explain_error
+        from quorate.execution.explanation.explain_step import explain_error
 
         return explain_error(self.error, self.name, {})
 

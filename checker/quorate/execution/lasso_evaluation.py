@@ -11,9 +11,9 @@ from dataclasses import replace
 from itertools import pairwise
 
 from quorate.execution.conditions import condition_holds
-from quorate.execution.explain_property import explain_property
+from quorate.execution.explanation.explain_property import explain_property
+from quorate.execution.explanation.reason import Reason
 from quorate.execution.fairness_groups import groups_of_steps
-from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.language.model import Model
 from quorate.language.properties.base import Property

@@ -11,10 +11,10 @@ from contextlib import contextmanager
 from typing import Any
 
 from quorate.language.actions import Action
-from quorate.language.call_graph import model_functions
-from quorate.language.interpreter import Interpreter
+from quorate.language.code_analysis.call_graph import model_functions
 from quorate.language.model import Model
 from quorate.language.objects.step import ObjectStep
+from quorate.language.runtime.interpreter import Interpreter
 
 
 class PlainInterpreter(Interpreter):
@@ -67,7 +67,7 @@ def fixed_set_order(model: Model) -> Iterator[None]:
     wait until a difference has been found.
     """
     # Imported lazily, because most rechecks find no difference.
-    from quorate.language.runtime_checks import add_runtime_checks
+    from quorate.language.runtime.runtime_checks import add_runtime_checks
 
     codes = {function: function.__code__ for function in model_functions(model)}
     try:

@@ -8,8 +8,8 @@ from typing import Any
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.execution.native_run import Execution
 from quorate.language.model import Model
-from quorate.language.picks import PickedArguments
 from quorate.language.processes.declarations import DONE, Process
+from quorate.language.runtime.picks import PickedArguments
 from quorate.language.state import State, Transition
 from quorate.language.types import WorkingState
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from quorate.data.reasons.trace_notes import FairnessMismatch, InitialStateMismatch, TransitionMismatch
-from quorate.execution.expression_values import show_value
+from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.lasso_evaluation import find_starved_action, steps_on_path
 from quorate.execution.state_estimation import StepPattern
 from quorate.language.model import Model

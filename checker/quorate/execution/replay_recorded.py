@@ -11,7 +11,7 @@ from typing import Any
 from quorate.data.errors import UsageError
 from quorate.data.trace import Data, StepData, Trace
 from quorate.execution.conditions import violated_constraint
-from quorate.execution.explain_step import Attempt, attempt_step
+from quorate.execution.explanation.explain_step import Attempt, attempt_step
 from quorate.execution.native_run import Execution
 from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.execution.step_outcomes import StepCutOff, StepTaken, classify_step

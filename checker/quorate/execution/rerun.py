@@ -15,13 +15,12 @@ from quorate.data.reasons.disabled_step import ArgumentsUnavailable, NoSuchMessa
 from quorate.data.reasons.trace_notes import CtiExcludedBy
 from quorate.data.trace import TEMPORAL_KINDS, Fault, StepData, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, violated_constraint
-from quorate.execution.explain_property import explain_property
-from quorate.execution.explain_violation import with_notes
+from quorate.execution.explanation.explain_property import explain_property
+from quorate.execution.explanation.explain_violation import with_notes
+from quorate.execution.explanation.reason import Reason
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.native_run import Execution
-from quorate.execution.participants import Participants
 from quorate.execution.plain_python import fixed_set_order, in_plain_python
-from quorate.execution.reason import Reason
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.execution.replay_recorded import (
     adapt_foreign_trace,
@@ -34,14 +33,15 @@ from quorate.execution.replay_recorded import (
 )
 from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, RerunOutcome, Still, Undecided
 from quorate.execution.state_estimation import StepPattern
+from quorate.execution.trace_building.participants import Participants
 from quorate.execution.trace_model import model_for_trace
 from quorate.extension_table import EXPLAIN_LOCK_CYCLE, load_hook
 from quorate.language.display_hints import hidden_variables
-from quorate.language.generated_steps import explain_lock_cycle, step_label, transaction_of
 from quorate.language.loading.property_selection import usable_lemmas
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
+from quorate.language.transform.generated_steps import explain_lock_cycle, step_label, transaction_of
 from quorate.language.types import loss_actions
 
 if TYPE_CHECKING:

@@ -21,11 +21,11 @@ from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError, UsageError
 from quorate.data.trace import Data, Fault
 from quorate.host.digest import digest
-from quorate.language.generated_steps import declared_variables
 from quorate.language.model import Model
-from quorate.language.runtime_errors import fault_from_exception
+from quorate.language.runtime.runtime_errors import fault_from_exception
 from quorate.language.source.parse_cache import register_source
 from quorate.language.state import State, value_to_data
+from quorate.language.transform.generated_steps import declared_variables
 from quorate.language.types import (
     EnumType,
     IntType,

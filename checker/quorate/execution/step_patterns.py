@@ -6,12 +6,12 @@ from typing import Any
 
 from quorate.data.errors import ParameterError, did_you_mean
 from quorate.data.trace import Data
-from quorate.execution.expression_values import show_value
+from quorate.execution.expressions.expression_values import show_value
 from quorate.language.actions import Action
-from quorate.language.generated_steps import step_labels, transaction_of
 from quorate.language.model import Model
 from quorate.language.parsing.steps import ParsedCall, parse_printed_steps
 from quorate.language.parsing.values import CoercionError, coerce_value
+from quorate.language.transform.generated_steps import step_labels, transaction_of
 from quorate.language.types import Type
 
 MAX_LISTED_VALUES = 9

@@ -14,11 +14,11 @@ from typing import Any, NamedTuple
 
 from quorate.execution.state_accesses import Access, recording_accesses
 from quorate.language.actions import Action
-from quorate.language.generated_steps import transaction_of
 from quorate.language.model import Model
 from quorate.language.source.locations import is_generated_path, is_library_path
 from quorate.language.source.parse_cache import ParsedSource, parse_file
 from quorate.language.state import State, Transition
+from quorate.language.transform.generated_steps import transaction_of
 from quorate.language.types import NetworkType, NetworkValue
 
 

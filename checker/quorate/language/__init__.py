@@ -1,4 +1,5 @@
-"""The modeling language and its reference semantics, in which CPython executes the model's methods.
+"""The modeling language. The modules at this level define what a model declares.
 
-Read `model.py` first, then `declarations.py` and `actions.py`.
+Read `model.py` first, then `declarations.py` and `actions.py`. `runtime/` has the reference semantics, in which CPython
+executes the model's methods.
 """

@@ -10,7 +10,7 @@ from typing import Any
 from quorate.data.errors import DeclarationError
 from quorate.language.collections import Bag, Map, Seq, Set
 from quorate.language.declarations import Bool, Declaration, Int, Members, Option, unwrap_var
-from quorate.language.string_types import string_enum
+from quorate.language.type_forms.string_types import string_enum
 from quorate.language.types import Type
 
 COLLECTIONS = (Set, Seq, Bag)

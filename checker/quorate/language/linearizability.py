@@ -16,7 +16,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
-from quorate.language.call_graph import CallGraph
+from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.collections import Map, set_type
 from quorate.language.declarations import (
     MAX_SIZE,

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
-from quorate.language.aliases import type_in_running_model
 from quorate.language.declarations import Declaration, Resolver
 from quorate.language.params import Expression, NodeCount
+from quorate.language.type_forms.aliases import type_in_running_model
 from quorate.language.types import NodeType, Type, node_types
 
 

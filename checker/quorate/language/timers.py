@@ -8,7 +8,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.actions import Action, ActionDeclaration
-from quorate.language.call_graph import CallGraph
+from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Int, Option, Var
 from quorate.language.params import Expression

@@ -11,8 +11,8 @@ from collections.abc import Iterable, Sequence
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.packing.layout import WORD, occupied_bits
 from quorate.data.results import Growth
-from quorate.language.generated_steps import step_label, variable_label
 from quorate.language.model import Model
+from quorate.language.transform.generated_steps import step_label, variable_label
 from quorate.search.results import ExploredSpace
 
 STATES_PER_SAMPLE = 1_000

@@ -17,17 +17,17 @@ from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault, violated_constraint
-from quorate.execution.explain_property import explain_property
+from quorate.execution.explanation.explain_property import explain_property
+from quorate.execution.explanation.reason import Reason
 from quorate.execution.native_run import Execution
-from quorate.execution.participants import Participants
-from quorate.execution.reason import Reason
 from quorate.execution.state_estimation import find_step_between
+from quorate.execution.trace_building.participants import Participants
 from quorate.extension_table import EXPLAIN_LOCK_CYCLE, load_hook
 from quorate.host.interrupt import abort_if_overdue
-from quorate.language.generated_steps import NO_LOCK_CYCLE
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
+from quorate.language.transform.generated_steps import NO_LOCK_CYCLE
 from quorate.search.bfs import Violation
 from quorate.search.results import ExploredSpace
 
@@ -35,7 +35,7 @@ from quorate.search.results import ExploredSpace
 def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Property] = ()) -> Fault | None:
     """Return the first runtime error in a step of action `name`, or in a constraint or step invariant on that step."""
     # Imported lazily because most counterexamples end without an error.
-    from quorate.execution.explain_step import attempt_step
+    from quorate.execution.explanation.explain_step import attempt_step
 
     for action in model._meta.actions:
         if action.name == name:

@@ -21,9 +21,9 @@ from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated, worst_verdict
 from quorate.execution.conditions import condition_holds
-from quorate.execution.explain_property import explain_property
-from quorate.execution.explain_violation import with_explanation, with_notes
-from quorate.execution.property_read_set import with_property_info
+from quorate.execution.explanation.explain_property import explain_property
+from quorate.execution.explanation.explain_violation import with_explanation, with_notes
+from quorate.execution.explanation.property_read_set import with_property_info
 from quorate.execution.step_patterns import parse_step_patterns
 from quorate.language.model import Model
 from quorate.language.parsing.steps import ParsedCall

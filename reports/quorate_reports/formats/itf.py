@@ -13,7 +13,7 @@ from typing import Any
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Data, StepData, Trace
-from quorate.execution.tagged_records import VARIANT_FIELDS
+from quorate.execution.trace_building.tagged_records import VARIANT_FIELDS
 from quorate.execution.trace_files.itf_reader import ACTION_VAR, PICKS_VAR, UNIT
 from quorate.execution.trace_files.trace_file import metadata_to_data
 from quorate_reports.text.wording import failure_label

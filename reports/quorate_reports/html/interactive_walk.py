@@ -12,14 +12,14 @@ from typing import Any, TypeAlias
 
 from quorate.data.errors import ParameterError, UsageError
 from quorate.data.trace import Data, StepData, Trace
-from quorate.execution.explain_step import why
+from quorate.execution.explanation.explain_step import why
+from quorate.execution.explanation.property_read_set import variables_read
 from quorate.execution.native_run import Execution
-from quorate.execution.participants import Participants
-from quorate.execution.property_read_set import variables_read
+from quorate.execution.trace_building.participants import Participants
 from quorate.language.display_hints import hidden_variables
-from quorate.language.generated_steps import step_label, step_labels
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, value_to_data
+from quorate.language.transform.generated_steps import step_label, step_labels
 from quorate_reports.text.steps import format_assignment
 from quorate_reports.text.values import diff_states, format_short_call, format_step, printable
 

@@ -5,7 +5,7 @@ import pytest
 from quorate import Int, Map, Message, Model, Network, Node, Option, Record, Seq, action
 from quorate.data.errors import UsageError
 from quorate.data.trace import Fault
-from quorate.execution.explain_property import explain_expression
+from quorate.execution.explanation.explain_property import explain_expression
 from quorate.execution.state_expression import StateExpression
 
 TOUCHED = []

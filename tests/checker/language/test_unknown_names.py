@@ -9,8 +9,8 @@ from lint_file import lint
 import quorate
 from quorate import Bool, Model, Network, Node, always, eventually
 from quorate.data.errors import DeclarationError
-from quorate.language import foreign_names, keyword_hints
-from quorate.language.declaration_hints import hint_for_missing_export
+from quorate.language.hints import foreign_names, keyword_hints
+from quorate.language.hints.declaration_hints import hint_for_missing_export
 
 HEADER = """\
 from quorate import *

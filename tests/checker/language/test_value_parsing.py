@@ -10,8 +10,8 @@ from quorate import Bag, Bool, Int, Map, Message, Model, Network, Node, Option, 
 from quorate.data.errors import ParameterError
 from quorate.data.lenient_parsing import match_name, normalize_name, parse_bool, parse_int
 from quorate.data.trace_values import to_python
-from quorate.execution.explain_step import why
-from quorate.execution.expression_values import show_value as shown
+from quorate.execution.explanation.explain_step import why
+from quorate.execution.expressions.expression_values import show_value as shown
 from quorate.execution.partial_state_match import partially_matches
 from quorate.execution.step_patterns import resolve_value
 from quorate.language.parsing.steps import parse_printed_steps

@@ -28,7 +28,7 @@ from quorate import (
     within,
 )
 from quorate.data.errors import Exit, ParameterError
-from quorate.execution.expression_values import show_value
+from quorate.execution.expressions.expression_values import show_value
 
 
 class Colour(Enum):

@@ -12,7 +12,7 @@ from quorate.analyses.suite import run, runner
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, StoppedError
-from quorate.execution import participants
+from quorate.execution.trace_building import participants
 from quorate.host import interrupt, pool
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import (
@@ -23,7 +23,7 @@ from quorate.host.interrupt import (
     forbid_abort,
     is_in_native_call,
 )
-from quorate.language.interpreter import Interpreter
+from quorate.language.runtime.interpreter import Interpreter
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.graph import TransitionGraph
 from quorate.search.liveness.liveness import LivenessChecker

@@ -9,8 +9,8 @@ import pytest
 
 import quorate as api
 from quorate.data.errors import Exit
+from quorate.language.inspection.scope_limits import fixed_limits
 from quorate.language.loading.finder import find_model
-from quorate.language.scope_limits import fixed_limits
 from quorate_reports.text.proof_scope import format_limit
 
 pytestmark = pytest.mark.never_sampled

@@ -22,7 +22,7 @@ from quorate import (
     with_faults,
 )
 from quorate.execution.native_run import Execution
-from quorate.execution.participants import Participants
+from quorate.execution.trace_building.participants import Participants
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
 from quorate_models.paxos import Paxos
 from quorate_models.paxos_roles import PaxosRoles

@@ -32,10 +32,10 @@ from quorate import (
 from quorate.analyses.disk_search.resume_key import compute_resume_key
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import DeclarationError
-from quorate.execution.bound_counters import bound_counters
-from quorate.execution.explain_property import explain_property
+from quorate.execution.explanation.explain_property import explain_property
 from quorate.execution.native_run import Execution
-from quorate.execution.participants import Participants
+from quorate.execution.trace_building.bound_counters import bound_counters
+from quorate.execution.trace_building.participants import Participants
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_json
 from quorate.language.actions import ignoring_bounds
 from quorate_reports.diagrams.sequence.diagram import build_diagram

@@ -8,7 +8,7 @@ import pytest
 from quorate import Int, Model, check, invariant
 from quorate.data.errors import LoadError
 from quorate.data.trace import Fault, StepData, Trace
-from quorate.execution.property_read_set import with_property_info
+from quorate.execution.explanation.property_read_set import with_property_info
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_json
 from quorate_models.paxos import IgnoresVotes
 from quorate_reports.commands.show.view_options import build_view

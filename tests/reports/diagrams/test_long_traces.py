@@ -8,8 +8,8 @@ import pytest
 from quorate import Int, Map, Message, Model, Network, Node, action, receive, require
 from quorate.data.trace import StepData, Trace
 from quorate.execution.native_run import Execution
-from quorate.execution.participants import Participants
 from quorate.execution.rerun import rerun
+from quorate.execution.trace_building.participants import Participants
 from quorate.execution.trace_files.itf_reader import trace_from_itf
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
 from quorate_reports.diagrams.sequence.diagram import build_diagram

@@ -18,7 +18,7 @@ from quorate.data.verdict import Inconclusive, Violated
 from quorate.execution.rerun import rerun
 from quorate.execution.rerun_outcome import Still
 from quorate.host.deadline import Deadline
-from quorate.language.size_parameters import increment_sizes, size_parameters
+from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 
 SECONDS_PER_SEARCH = 10.0
 SPARE_ROOM = 8

@@ -7,9 +7,9 @@ import itertools
 from collections.abc import Collection, Mapping, Sequence
 from typing import TypeAlias
 
-from quorate.language.active_assumptions import satisfies_assumptions
+from quorate.language.inspection.active_assumptions import satisfies_assumptions
+from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.model import Model
-from quorate.language.size_parameters import size_parameters
 
 Values: TypeAlias = Mapping[str, int]
 

@@ -10,8 +10,8 @@ from types import FunctionType
 
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
-from quorate.language.call_graph import is_library_function
-from quorate.language.members import member_functions
+from quorate.language.code_analysis.call_graph import is_library_function
+from quorate.language.code_analysis.members import member_functions
 from quorate.language.model import Model, user_classes
 from quorate.language.python_types import data_members
 from quorate.language.transform.generated_functions import as_written, generated_tree

@@ -24,15 +24,15 @@ from quorate.analyses.mutation.operators import (
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.extension_table import DATABASE_MUTANTS, load_hook
 from quorate.language.actions import ActionDeclaration
-from quorate.language.generated_steps import DeclaredTransaction
 from quorate.language.history.erasure import history_lines
+from quorate.language.inspection.referenced_names import names_used_by_actions
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.referenced_names import names_used_by_actions
-from quorate.language.references import reference_names
+from quorate.language.runtime.references import reference_names
 from quorate.language.source.edits import FileText, TextEdit, diff_hunks
 from quorate.language.source.parse_cache import referenced_names
 from quorate.language.source.writes import MUTATING_METHODS, root_name, writes_in
+from quorate.language.transform.generated_steps import DeclaredTransaction
 
 SKIPPED_METHODS = MUTATING_METHODS | {"save", "delete"}
 """The methods that modify a collection, a network or a database row."""

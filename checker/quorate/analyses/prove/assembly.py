@@ -18,9 +18,9 @@ from quorate.data.reasons.unproved import ProvedForInstance, ReachableFailure, V
 from quorate.data.results import FoundLemma, PropertyResult, PropertyResults, fault_result
 from quorate.data.trace import Trace
 from quorate.data.verdict import PROVED_STATUSES, Inconclusive, Proof, Proved, Violated
-from quorate.language.generated_steps import step_labels
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
+from quorate.language.transform.generated_steps import step_labels
 
 
 def assemble_result(

@@ -17,8 +17,8 @@ from quorate.data.reasons.inconclusive import InconclusiveReason
 from quorate.data.reasons.parameterized import ProofGap
 from quorate.data.results import PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Proof, Proved, Verdict
+from quorate.language.inspection.scope_limits import fixed_limits
 from quorate.language.properties.base import Property
-from quorate.language.scope_limits import fixed_limits
 
 
 @dataclass(frozen=True)

@@ -35,10 +35,10 @@ from quorate.execution.compiled_only import with_compiled_only_marks
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import stop_signal
 from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild
+from quorate.language.inspection.scope_limits import instance_scope
 from quorate.language.loading.property_selection import select_properties, usable_lemmas
 from quorate.language.model import Model, as_model_instance
 from quorate.language.properties.base import Property
-from quorate.language.scope_limits import instance_scope
 from quorate.search.replay import find_step_fault
 from quorate.smt.terms import BoolTerm, and_, not_, or_
 

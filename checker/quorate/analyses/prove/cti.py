@@ -10,10 +10,10 @@ from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.data.trace import Trace
 from quorate.data.verdict import Induction
 from quorate.execution.conditions import ConditionError, condition_holds
-from quorate.execution.explain_property import explain_property
+from quorate.execution.explanation.explain_property import explain_property
 from quorate.execution.native_run import Execution
-from quorate.execution.participants import Participants
 from quorate.execution.state_estimation import find_step_between
+from quorate.execution.trace_building.participants import Participants
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 

@@ -13,7 +13,7 @@ from quorate.data.errors import LoadError
 from quorate.data.proof_results import PossibleFailure
 from quorate.data.trace import Trace
 from quorate.host.deadline import Deadline
-from quorate.language.size_parameters import increment_sizes, size_parameters
+from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.types import NetworkType
 from quorate.search.verdicts import is_network_full
 

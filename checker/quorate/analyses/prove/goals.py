@@ -12,7 +12,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError, did_you_mean
 from quorate.data.proof_results import SkippedProperty
 from quorate.data.results import FoundLemma
-from quorate.language.lemma_uses import check_uses
+from quorate.language.construction.lemma_uses import check_uses
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property

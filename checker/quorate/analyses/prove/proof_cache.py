@@ -23,10 +23,10 @@ from quorate.data.validation import InductionReach, ValidationCoverage
 from quorate.data.verdict import PROVED_STATUSES, FairAction, Induction, Preservation, Proof
 from quorate.host.cache import CacheEntry
 from quorate.host.question import UndescribableError, question_digest
+from quorate.language.inspection.scope_limits import fixed_limits
 from quorate.language.loading.property_selection import usable_lemmas
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.scope_limits import fixed_limits
 from quorate.smt.cache_key import solver_cache_entry
 
 MAX_KEY_INITIAL_STATES = 1_000

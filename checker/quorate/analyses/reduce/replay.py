@@ -11,7 +11,7 @@ from quorate.codegen.packing.layout import occupied_bits, word_masks
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault
-from quorate.execution.explain_property import explain_property
+from quorate.execution.explanation.explain_property import explain_property
 from quorate.execution.native_run import Execution
 from quorate.language.model import Model
 from quorate.language.properties.base import Property

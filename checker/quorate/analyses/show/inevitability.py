@@ -14,10 +14,10 @@ from quorate.codegen.packing.codec import is_program_counter
 from quorate.data.trace import Trace
 from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.execution.step_outcomes import StepCutOff, StepTaken, classify_step
-from quorate.language.generated_steps import explain_lock_cycle
 from quorate.language.model import Model
 from quorate.language.processes.declarations import DONE
 from quorate.language.state import State, Transition
+from quorate.language.transform.generated_steps import explain_lock_cycle
 from quorate.language.types import MapValue
 
 MAX_STATES_AFTER_UNKNOWN = 200

@@ -19,10 +19,10 @@ from quorate.data.reasons.inconclusive import NeedsExhaustiveSearch, OnlySimulat
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Walks
 from quorate.data.verdict import Inconclusive
 from quorate.host.interrupt import stop_signal
-from quorate.language.generated_steps import with_lock_cycle_check
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.state import Transition
+from quorate.language.transform.generated_steps import with_lock_cycle_check
 from quorate.search.exploration import search_kernel
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits

@@ -18,8 +18,8 @@ from quorate.host import shell
 from quorate.host.deadline import Deadline
 from quorate.host.files import portable_path
 from quorate.host.optional_step import OptionalStep
-from quorate.language.generated_steps import step_label
 from quorate.language.loading.finder import split_spec
+from quorate.language.transform.generated_steps import step_label
 
 if TYPE_CHECKING:
     from quorate.analyses.diff.results import Difference

@@ -12,12 +12,12 @@ from quorate.analyses.suite.config_schema import PASSING_VERDICTS
 from quorate.analyses.suite.notes import SuiteNotes
 from quorate.host import shell
 from quorate.host.files import portable_path
+from quorate.language.derived.waivers import without_rules
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import split_spec
 from quorate.language.loading.parameter_sweeps import parse_parameters, split_unbounded_params
 from quorate.language.model import Model
 from quorate.language.params import Constant
-from quorate.language.waivers import without_rules
 
 
 @dataclass(frozen=True)

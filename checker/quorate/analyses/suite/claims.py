@@ -11,7 +11,7 @@ from enum import StrEnum
 from typing import Any, Literal, TypeAlias
 
 from quorate.data.proof_scope import ParameterRange, ProofScope, ScopeLimit
-from quorate.language.generated_steps import removed_step_label
+from quorate.language.transform.generated_steps import removed_step_label
 
 ParameterValue: TypeAlias = int | bool | str
 ASSERTION = "assertion"

@@ -9,7 +9,7 @@ from itertools import zip_longest
 from quorate.analyses.corrections import describe_corrections, missing_corrections
 from quorate.analyses.suite.outcome import BaselineChanges, BaselineCounts, CheckOutcome
 from quorate.data.nouns import pluralize
-from quorate.language.generated_steps import is_possible_step, removed_step_label
+from quorate.language.transform.generated_steps import is_possible_step, removed_step_label
 
 MAX_LISTED_DEPTHS = 3
 """The number of BFS depths with a changed state count that are reported individually."""

@@ -15,8 +15,8 @@ from quorate.analyses.suite.outcome import CheckOutcome, RuleDeparture
 from quorate.data.errors import QuorateError, UsageError, did_you_mean
 from quorate.data.lenient_parsing import normalize_if_identifier
 from quorate.data.trace import violation_name
+from quorate.language.derived.waivers import rule_names
 from quorate.language.loading.finder import find_model
-from quorate.language.waivers import rule_names
 
 
 def run_past_departures(check: SuiteCheck, run: Callable[[SuiteCheck], CheckOutcome]) -> CheckOutcome:

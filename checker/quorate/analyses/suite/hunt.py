@@ -19,9 +19,9 @@ from quorate.data.verdict import Proved
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import forbid_abort
 from quorate.host.optional_step import OptionalStep
+from quorate.language.derived.waivers import without_rules
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
-from quorate.language.waivers import without_rules
 
 HUNT_SECONDS = 120.0
 """The CPU time for all hunts of a run. A check's `max_time` lowers it."""

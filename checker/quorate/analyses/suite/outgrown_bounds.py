@@ -25,8 +25,8 @@ from quorate.data.trace import violation_name
 from quorate.data.verdict import HoldsWithinBounds, Inconclusive, Vacuous
 from quorate.host.deadline import Deadline
 from quorate.host.optional_step import OptionalStep
-from quorate.language.active_assumptions import satisfies_assumptions
-from quorate.language.size_parameters import increment_sizes, size_parameters
+from quorate.language.inspection.active_assumptions import satisfies_assumptions
+from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 
 TOTAL_SECONDS = 300.0
 SECONDS_PER_SEARCH = 60.0

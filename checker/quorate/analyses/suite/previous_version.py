@@ -24,11 +24,11 @@ from quorate.host import git
 from quorate.host.input import decode_text
 from quorate.host.optional_step import OptionalStep
 from quorate.host.revision import GitRevision
+from quorate.language.derived.waivers import without_rules
 from quorate.language.loading.finder import find_model, resolve_model_file, split_spec
 from quorate.language.loading.git_revisions import is_project_model, load_old_model
 from quorate.language.loading.snapshot import SourceSnapshot, active_snapshot
 from quorate.language.model import Model
-from quorate.language.waivers import without_rules
 
 MAX_OLD_STATES = 200_000
 

@@ -15,8 +15,8 @@ from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
 from quorate.data.trace import violation_name
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
+from quorate.language.inspection.scope_limits import instance_scope
 from quorate.language.model import Model
-from quorate.language.scope_limits import instance_scope
 
 
 def run_proof(

@@ -26,9 +26,9 @@ from quorate.compiler.lowering.scope import Lowered, Method
 from quorate.compiler.lowering.values import convert, hoist, lower_value, unwrap_optional_of
 from quorate.compiler.speculation_safety import may_fail
 from quorate.data.errors import did_you_mean
-from quorate.language.call_graph import is_library_function
+from quorate.language.code_analysis.call_graph import is_library_function
 from quorate.language.python_types import class_records, data_members
-from quorate.language.references import reference_names
+from quorate.language.runtime.references import reference_names
 from quorate.language.source.parse_cache import calls_super
 from quorate.language.types import NetworkType, RecordType, UnionType
 from quorate.language.types.python_classes import class_member, field_defaults, field_names

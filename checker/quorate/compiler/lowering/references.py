@@ -1,4 +1,4 @@
-"""Lowering of references (`quorate.language.references`).
+"""Lowering of references (`quorate.language.runtime.references`).
 
 A reference stands for its path, with the keys of the moment when it was bound, so the IR needs no pointers. That is
 correct only while the object stays at that path. This module marks each binding, use and write in the IR, and
@@ -22,7 +22,7 @@ from quorate.compiler.lowering.object_events import ANY_KEY, ObjectEvent, Object
 from quorate.compiler.lowering.object_flow import mutable_classes
 from quorate.compiler.lowering.scope import ModelRef
 from quorate.compiler.lowering.values import as_value, convert, lower_value
-from quorate.language.references import reference_names
+from quorate.language.runtime.references import reference_names
 from quorate.language.source.writes import MUTATING_METHODS, SourceWrite, own_write, root_name, writes_in
 from quorate.language.transform.text_templates import parse_expr, parse_statements
 from quorate.language.types import MapType, NetworkType, RecordType, SeqType, Type, UnionType

@@ -8,7 +8,7 @@ from quorate.compiler import ir
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.scope import Lowered
 from quorate.data.errors import Diagnostic, LoadError
-from quorate.language.annotation_forms import MAX_COMPONENTS
+from quorate.language.type_forms.annotation_forms import MAX_COMPONENTS
 
 MAX_EXPRESSIONS = 25_000
 """The limit on the expressions lowered in all passes. The bundled models reach about 2,500."""

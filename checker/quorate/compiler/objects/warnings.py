@@ -12,7 +12,7 @@ from typing import Any
 
 from quorate.compiler.compile_error import source_order
 from quorate.data.errors import Diagnostic, Span
-from quorate.language.call_graph import function_tree, named_functions
+from quorate.language.code_analysis.call_graph import function_tree, named_functions
 from quorate.language.objects.cells import Cell, SharedCells, describe_cell, types_along
 from quorate.language.objects.findings import DEEP_COPY, MissedWrite, ObjectFindings, shallow_copier
 from quorate.language.source.locations import node_span

@@ -7,9 +7,9 @@ from typing import Any, NamedTuple
 
 from quorate.data.errors import join_names
 from quorate.data.trace import StatePath
-from quorate.execution.causes.cells import TypedCell, variable_cell
-from quorate.execution.causes.value_lines import cell_name, cells_along
-from quorate.execution.expression_values import show_value
+from quorate.execution.explanation.causes.cells import TypedCell, variable_cell
+from quorate.execution.explanation.causes.value_lines import cell_name, cells_along
+from quorate.execution.expressions.expression_values import show_value
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.types import MessageType, SeqValue
 

@@ -8,12 +8,12 @@ from functools import cached_property
 from typing import Any
 
 from quorate.data.trace import RECIPIENT_FIELDS, Data
-from quorate.execution.explain_step import Attempt, attempt_step
-from quorate.execution.expression_values import show_value
+from quorate.execution.explanation.explain_step import Attempt, attempt_step
+from quorate.execution.expressions.expression_values import show_value
 from quorate.language.actions import Action
-from quorate.language.generated_steps import step_label
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, value_to_data
+from quorate.language.transform.generated_steps import step_label
 
 
 @dataclass(frozen=True)

@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 
 from quorate.data.reasons.disabled_step import ArgumentsUnavailable, NoSuchMessage
-from quorate.execution.explain_step import Attempt, attempt_step
-from quorate.execution.expression_values import show_value
+from quorate.execution.explanation.explain_step import Attempt, attempt_step
+from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.ignore_guards import force_step
 from quorate.execution.partial_state_match import partially_matches
 from quorate.extensions.conformance.argument_narrowing import narrow_action

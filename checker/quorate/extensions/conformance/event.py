@@ -10,7 +10,7 @@ from typing import Any
 from quorate.data.errors import ParameterError, did_you_mean
 from quorate.data.reasons.disabled_step import StepBlocked
 from quorate.data.trace import Data
-from quorate.execution.explain_step import Attempt
+from quorate.execution.explanation.explain_step import Attempt
 from quorate.execution.partial_state_match import mismatched_names, mismatched_parts, observation_key, partially_matches
 from quorate.execution.step_patterns import resolve_value
 from quorate.extensions.conformance.id_binding import parse_node_name

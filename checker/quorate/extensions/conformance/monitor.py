@@ -14,7 +14,7 @@ from functools import cached_property
 from itertools import count
 
 from quorate.data.trace import Fault, Trace
-from quorate.execution.participants import Participants
+from quorate.execution.trace_building.participants import Participants
 from quorate.extensions.conformance import configurations, limits
 from quorate.extensions.conformance.automaton import MAX_CACHE_ENTRIES, MonitorAutomaton
 from quorate.extensions.conformance.backtracking import Linearization, UndecidedSearchError

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Any, TypeAlias
 
-from quorate.execution.expression_values import show_value
+from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.ignore_guards import replace_require
 from quorate.language.actions import Action, StepDisabled
 from quorate.language.model import Model

@@ -6,8 +6,8 @@ import ast
 from collections.abc import Iterable
 
 from quorate.extensions.database import transaction_templates as templates
-from quorate.language.generated_steps import client_types
 from quorate.language.model import Model
+from quorate.language.transform.generated_steps import client_types
 from quorate.language.transform.syntax import load
 from quorate.language.types import NodeType
 

@@ -12,9 +12,9 @@ from quorate.extensions.database.dialects import innodb, postgres, sqlite
 from quorate.extensions.database.dialects.isolation import Isolation
 from quorate.language.actions import Fairness
 from quorate.language.declarations import Declaration, Members, Option, Record, RecordConstant, Resolver, as_declaration
-from quorate.language.generated_steps import DeclaredTransaction
 from quorate.language.node_declarations import Node, NodeConstant
 from quorate.language.params import Expression, NodeCount
+from quorate.language.transform.generated_steps import DeclaredTransaction
 from quorate.language.types import Type
 
 if TYPE_CHECKING:

@@ -1,4 +1,7 @@
-"""The names that reports use for the generated steps, variables and types. `language/generated_steps.py` reads them."""
+"""The names that reports use for the generated steps, variables and types.
+
+`language/transform/generated_steps.py` reads them.
+"""
 
 from __future__ import annotations
 

@@ -7,12 +7,12 @@ from dataclasses import replace
 from typing import Any
 
 from quorate.data.trace import StatePath, Trace
-from quorate.execution.expression_values import show_value
+from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.state_estimation import find_step_between
 from quorate.extensions.database.step_outcome import LockWait, step_outcome
-from quorate.language.generated_steps import explain_lock_cycle
 from quorate.language.model import Model
 from quorate.language.state import State
+from quorate.language.transform.generated_steps import explain_lock_cycle
 
 
 def with_lock_cycle(trace: Trace, model: Model) -> Trace:

@@ -21,9 +21,9 @@ from quorate.extensions.database.program_points import ServerChoice
 from quorate.extensions.database.queries import ADVISORY_TABLE
 from quorate.extensions.database.sql import INNODB_SHARE_MODE, format_sql, quote_identifier, sql_literal
 from quorate.extensions.database.step_outcome import step_outcome
-from quorate.language.generated_steps import explain_lock_cycle, step_label
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
+from quorate.language.transform.generated_steps import explain_lock_cycle, step_label
 from quorate.language.types import BoolType, IntType, NodeType, OptionType, Type
 
 CAVEATS: dict[ServerChoice, str] = {

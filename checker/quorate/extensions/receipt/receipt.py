@@ -60,8 +60,8 @@ from quorate.extensions.receipt.tautologies import find_tautologies
 from quorate.extensions.receipt.unchecked import fixed_sizes, untested_faults
 from quorate.host.deadline import Deadline
 from quorate.host.processes import default_workers
-from quorate.language.generated_steps import is_possible_step
 from quorate.language.model import Model
+from quorate.language.transform.generated_steps import is_possible_step
 from quorate.language.types import BoolType
 
 DEFAULT_RECEIPT_SECONDS = 60.0

@@ -13,7 +13,7 @@ from quorate.extensions.repair.patched_model import load_patched
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Mend
 from quorate.extensions.repair.verification import MAX_STATES_AT_BOUND, Verifier
-from quorate.language.generated_steps import with_lock_cycle_check
+from quorate.language.transform.generated_steps import with_lock_cycle_check
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, default_memory_limit, run_until_stopped

@@ -16,8 +16,8 @@ from quorate.compiler.source import SourceFunction
 from quorate.extensions.repair.edits import DISABLE_ACTION, STANDALONE_KINDS, Edit, is_require
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.terms_in_scope import user_variables
+from quorate.language.inspection.referenced_names import names_used_by_actions
 from quorate.language.model import Model
-from quorate.language.referenced_names import names_used_by_actions
 from quorate.language.source.writes import own_write
 from quorate.language.types import NetworkType
 

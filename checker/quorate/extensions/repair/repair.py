@@ -16,7 +16,7 @@ from typing import Any
 
 from quorate.codegen.kernel import build_kernel
 from quorate.data.errors import UsageError
-from quorate.execution.missing_guard_hints import FULL_NETWORK_HINT
+from quorate.execution.explanation.missing_guard_hints import FULL_NETWORK_HINT
 from quorate.execution.state_estimation import find_step_between
 from quorate.extensions.repair.call_samples import CallLog, CallSampler, NativeStep
 from quorate.extensions.repair.candidates import Candidate, CandidateGenerator

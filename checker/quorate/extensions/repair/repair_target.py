@@ -15,12 +15,12 @@ from quorate.extensions.repair.declaration_edits import KEEP_MESSAGES, apply_key
 from quorate.extensions.repair.edits import Edit, EditableMethod, SwitchedEdits, VariableSource, build_edited_function
 from quorate.extensions.repair.process_steps import editable_steps
 from quorate.language.actions import ActionDeclaration
-from quorate.language.call_graph import CallGraph
+from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.declarations import Declaration
 from quorate.language.faults.injection import with_faults
+from quorate.language.inspection.referenced_names import names_used_by_actions
 from quorate.language.model import Model, derive_model
 from quorate.language.processes.declarations import Process
-from quorate.language.referenced_names import names_used_by_actions
 from quorate.language.source.locations import find_declaration
 
 

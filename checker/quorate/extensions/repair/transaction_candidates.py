@@ -19,7 +19,7 @@ from quorate.extensions.repair.edits import Edit, EditableMethod, build_edited_f
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Tradeoff
 from quorate.extensions.repair.sql_method import SqlMethod
-from quorate.language.referenced_names import names_used_by_actions
+from quorate.language.inspection.referenced_names import names_used_by_actions
 
 LAST_RESORT = "dropped lock"
 """The family that is tried only while no other has a repair: a lock may protect something that no property states."""

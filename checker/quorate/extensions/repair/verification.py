@@ -17,8 +17,8 @@ from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Mend, Rejection
 from quorate.extensions.repair.source_patches import UnpatchableError
 from quorate.host.deadline import Deadline
+from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.model import Model
-from quorate.language.size_parameters import increment_sizes, size_parameters
 from quorate.search.limits import Limits
 
 MAX_LARGER_PARAMETERS = 3

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import ast
 
-from quorate.language.call_graph import CallGraph
-from quorate.language.members import method_function
+from quorate.language.code_analysis.call_graph import CallGraph
+from quorate.language.code_analysis.members import method_function
 from quorate.language.model import Model
 from quorate.language.reserved_names import error_at
 from quorate.language.timers import TICK, any_timer_of_node, generate_tick, is_generated_tick, timer_variables

@@ -12,7 +12,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.language.actions import checkpoint, require, within
-from quorate.language.call_graph import CallGraph, function_tree
+from quorate.language.code_analysis.call_graph import CallGraph, function_tree
 from quorate.language.declarations import Declaration
 from quorate.language.display_hints import DISPLAY_FUNCTIONS
 from quorate.language.source.writes import own_write, written_variable

@@ -14,9 +14,9 @@ from dataclasses import dataclass, replace
 from types import FunctionType
 from typing import Any
 
-from quorate.language.call_graph import function_tree
+from quorate.language.code_analysis.call_graph import function_tree
+from quorate.language.code_analysis.members import method_function
 from quorate.language.history.effects import EffectAnalysis, StepEffect
-from quorate.language.members import method_function
 from quorate.language.transform.generated_functions import generated_tree, is_generated, replace_body
 
 FLAG = "_keeps_history"

@@ -12,8 +12,8 @@ import linecache
 from collections.abc import Iterator, Mapping
 
 from quorate.data.errors import Diagnostic
+from quorate.language.hints.size_hints import unparse_with
 from quorate.language.loading.dict_places import DictPlaces, NoRewriteError
-from quorate.language.size_hints import unparse_with
 from quorate.language.source.locations import node_span
 from quorate.language.source.writes import own_write, writes_in
 

@@ -12,8 +12,8 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 
 from quorate.data.errors import Diagnostic, join_names
+from quorate.language.hints.size_hints import EXAMPLE_SIZE, integers_in
 from quorate.language.loading.dict_uses import ENTRIES, DictUses, is_empty_dict
-from quorate.language.size_hints import EXAMPLE_SIZE, integers_in
 from quorate.language.source.locations import node_span
 
 CONTAINERS = ("Var", "Option", "Map", "Set", "Seq", "Bag", "Tuple", "Union", "Record", "Message", "Network")

@@ -15,8 +15,8 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from quorate.data.errors import Diagnostic, Span, UsageError
-from quorate.language.declaration_hints import hint_for_foreign_name, hint_for_missing_export
-from quorate.language.keyword_hints import CalleeKeywords
+from quorate.language.hints.declaration_hints import hint_for_foreign_name, hint_for_missing_export
+from quorate.language.hints.keyword_hints import CalleeKeywords
 from quorate.language.loading.unbounded_types import TYPED_CALLS, UnboundedTypeScan
 from quorate.language.source.locations import node_span
 from quorate.language.source.parse_cache import parse_file

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple, TypeAlias
 
 from quorate.data.errors import Span
-from quorate.language.annotation_forms import plain_annotation
+from quorate.language.type_forms.annotation_forms import plain_annotation
 from quorate.language.types import MapType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 
 Cell: TypeAlias = tuple[str | None, ...]

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from types import ModuleType
 from typing import Any
 
-from quorate.language.call_graph import model_functions
+from quorate.language.code_analysis.call_graph import model_functions
 from quorate.language.objects.sharing import walk_objects
 from quorate.language.python_types import class_records
 from quorate.language.source.locations import is_library_module

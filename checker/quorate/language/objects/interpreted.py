@@ -7,7 +7,7 @@ from typing import Any
 
 from quorate.data.errors import Span
 from quorate.language.actions import Action, StepDisabled, StepPruned
-from quorate.language.call_graph import function_tree
+from quorate.language.code_analysis.call_graph import function_tree
 from quorate.language.objects.cells import Cell, SharedCells
 from quorate.language.objects.findings import ObjectEffects, combined
 from quorate.language.objects.sharing import shared_cells

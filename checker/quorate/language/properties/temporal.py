@@ -12,8 +12,8 @@ from typing import Any
 from quorate.data.errors import DeclarationError
 from quorate.data.property_kinds import TemporalKind, is_ltl
 from quorate.data.trace import TEMPORAL_KINDS
-from quorate.language.declaration_hints import LTL_USAGE
 from quorate.language.declarations import as_declaration
+from quorate.language.hints.declaration_hints import LTL_USAGE
 from quorate.language.properties.base import LTL_SHORTHANDS, Property, leads_to_operands
 from quorate.language.properties.ltl import Formula, Operator
 
@@ -91,7 +91,7 @@ def _quantify(prop: Property, each: Mapping[str, Any]) -> Property:
 
 def _setting_error(prop: Property, keywords: list[str]) -> DeclarationError:
     """Build the error for keywords whose values are not types, such as `always=True`."""
-    from quorate.language.keyword_hints import CalleeKeywords
+    from quorate.language.hints.keyword_hints import CalleeKeywords
 
     shorthands: dict[str, Callable[..., Any]] = {
         "eventually": eventually,

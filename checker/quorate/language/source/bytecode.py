@@ -15,7 +15,7 @@ from types import CodeType, FunctionType
 from quorate.language.source.parse_cache import SOURCES_KEY, compile_source, parse_file
 
 HOOKS = "__quorate_hooks__"
-"""The global through which instrumented code reaches `quorate.language.runtime_hooks`."""
+"""The global through which instrumented code reaches `quorate.language.runtime.runtime_hooks`."""
 _WRITTEN = "the code as written"
 """The tag of the constant that holds the original in an instrumented code object. It survives copying and pickling."""
 

@@ -2,7 +2,7 @@
 
 The state holds immutable values. Reading `self.log[i]` returns a snapshot that remembers its location, and
 `self.log[i].append(e)` stores a new sequence there. A snapshot changes only by the writes that go through it.
-`quorate.language.references` makes a local follow all other writes too.
+`quorate.language.runtime.references` makes a local follow all other writes too.
 """
 
 from __future__ import annotations

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from quorate.language.generated_steps import plan_dependent_steps, transaction_steps
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.timers import is_generated_tick
+from quorate.language.transform.generated_steps import plan_dependent_steps, transaction_steps
 from quorate.search.liveness.fairness_inference import Constraints, FairnessOracle, redeclared
 
 FairnessEdits = tuple[tuple[str, tuple[str, ...]], ...]

@@ -11,16 +11,16 @@ from quorate.data.fairness_notes import StarvedSteps
 from quorate.data.reasons.trace_notes import MAX_LISTED_NAMES, RunIsStuck, UnrecoverableStates
 from quorate.data.trace import Trace
 from quorate.execution.conditions import condition_holds, find_condition_fault
-from quorate.execution.explain_property import explain_property
-from quorate.execution.explain_violation import with_notes
-from quorate.execution.expression_values import show_value
+from quorate.execution.explanation.explain_property import explain_property
+from quorate.execution.explanation.explain_violation import with_notes
+from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
 from quorate.execution.refinement_check import find_refinement_violation
-from quorate.language.generated_steps import step_label
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
 from quorate.language.state import State, Transition
+from quorate.language.transform.generated_steps import step_label
 from quorate.search.liveness.fairness import EdgeLabels
 from quorate.search.liveness.graph import TransitionGraph
 from quorate.search.liveness.lasso import Lasso

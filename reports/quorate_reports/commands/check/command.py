@@ -15,10 +15,10 @@ from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code, worst_verdict
 from quorate.execution.trace_files.trace_file import sanitize_file_name
 from quorate.host.optional_step import OptionalStep
-from quorate.language.generated_steps import declared_variables
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.loading.parameter_sweeps import ParameterGrid, parse_parameters
 from quorate.language.loading.property_selection import with_selected_lemmas
+from quorate.language.transform.generated_steps import declared_variables
 from quorate_reports.cli.error_handling import write_error
 from quorate_reports.cli.options import parameter_hint, shell_command
 from quorate_reports.cli.save_trace import require_report_file

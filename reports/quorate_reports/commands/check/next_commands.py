@@ -14,15 +14,15 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
-from quorate.execution.expression_values import show_value
+from quorate.execution.expressions.expression_values import show_value
 from quorate.host import shell
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import AbortableStep
+from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.params import constant_to_data
 from quorate.language.properties.base import Property
-from quorate.language.size_parameters import increment_sizes, size_parameters
 from quorate.search.limits import StopAtLimit, limiting_steps
 from quorate_reports.cli.options import (
     MODEL_HELP,

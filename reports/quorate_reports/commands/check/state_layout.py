@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.nouns import pluralize
-from quorate.language.generated_steps import type_label, variable_label
+from quorate.language.transform.generated_steps import type_label, variable_label
 from quorate_reports.text.console import TextPage
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable

@@ -11,7 +11,7 @@ from quorate.data.errors import NOTHING_CHECKED
 from quorate.data.nouns import pluralize
 from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.execution.trace_files.trace_model_lookup import trace_source
-from quorate.language.generated_steps import step_label
+from quorate.language.transform.generated_steps import step_label
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.save_trace import try_save_traces
 from quorate_reports.commands.diff.options import DiffOptions

@@ -14,7 +14,7 @@ from quorate.data.property_kinds import PropertyKind
 from quorate.data.results import CheckResult
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds
-from quorate.execution.explain_property import explain_expression, explain_property
+from quorate.execution.explanation.explain_property import explain_expression, explain_property
 from quorate.execution.state_expression import StateExpression
 from quorate.language.model import Model
 from quorate.language.state import State

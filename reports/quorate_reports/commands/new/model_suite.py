@@ -10,10 +10,10 @@ import quorate
 from quorate.analyses.suite.config import SUITE_FILENAME
 from quorate.data.errors import Exit, LoadError, ParameterError, UsageError
 from quorate.host import shell
+from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.loading.finder import find_model, split_spec
 from quorate.language.loading.importer import loaded_files
 from quorate.language.model import Model
-from quorate.language.size_parameters import size_parameters
 from quorate_reports.commands.new.protocol_copy import GITIGNORE, SUITE_HEADER
 
 MAX_NEARBY_STATES = 2_000_000

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.execution.explain_step import Attempt
+from quorate.execution.explanation.explain_step import Attempt
 from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, TextPage
 from quorate_reports.text.trace import change_segments, write_fault_values, write_source_excerpt
 from quorate_reports.text.values import diff_states, printable

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import assert_never
 
 from quorate.execution.rerun_outcome import Blocked, Gone, Rerun, Still, Undecided
-from quorate.language.generated_steps import POSITION_VARIABLE
+from quorate.language.transform.generated_steps import POSITION_VARIABLE
 from quorate_reports.text.console import BAD, GOOD, WARN, TextPage
 from quorate_reports.text.trace import change_segments, write_source_excerpt
 from quorate_reports.text.values import diff_states, format_call, printable

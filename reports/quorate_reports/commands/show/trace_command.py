@@ -9,7 +9,7 @@ from typing import Any, Literal, TypeAlias, assert_never, get_args
 
 from quorate.data.errors import QuorateError, UsageError
 from quorate.data.trace import Trace
-from quorate.execution.explain_step import Attempt, why
+from quorate.execution.explanation.explain_step import Attempt, why
 from quorate.execution.rerun_outcome import Still
 from quorate.execution.trace_files.load_trace import read_trace
 from quorate.execution.trace_files.replay import TraceReplay, replay_saved_trace

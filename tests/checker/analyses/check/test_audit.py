@@ -15,7 +15,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import Exit, InternalError
 from quorate.host.deadline import Deadline, check_deadline
-from quorate.language.interpreter import Interpreter
+from quorate.language.runtime.interpreter import Interpreter
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits

@@ -3,8 +3,8 @@
 import pytest
 
 from quorate.analyses.suite.config import read_suite
+from quorate.language.derived.waivers import rule_names
 from quorate.language.loading.finder import find_model
-from quorate.language.waivers import rule_names
 
 MODEL = """
 from quorate import *

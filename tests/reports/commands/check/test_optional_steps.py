@@ -43,7 +43,7 @@ STEPS = {
     "quorate_reports.commands.check.command.suggest_reduce": ("small", Exit.HOLDS),
     "quorate_reports.commands.check.command.suggest_next_steps": ("small", Exit.HOLDS),
     "quorate.analyses.check.vacuity.vacuity.vacuous_invariants": ("small", Exit.HOLDS),
-    "quorate.execution.explain_violation.condition_lines": ("tiny", Exit.SAFETY),
+    "quorate.execution.explanation.explain_violation.condition_lines": ("tiny", Exit.SAFETY),
     "quorate_reports.diagrams.sequence.svg.sequence_to_svg": ("tiny", Exit.SAFETY),
     "quorate.search.liveness.liveness.LivenessChecker._fairness_hints": ("done", Exit.LIVENESS),
 }

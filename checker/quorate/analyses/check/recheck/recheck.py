@@ -20,9 +20,9 @@ from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated, worst_verdict
 from quorate.execution.conditions import ConditionError
 from quorate.host.deadline import DeadlineExceeded
-from quorate.language.generated_steps import NO_LOCK_CYCLE, with_lock_cycle_check
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
+from quorate.language.transform.generated_steps import NO_LOCK_CYCLE, with_lock_cycle_check
 
 DEFAULT_WORK = 50_000
 """The work budget of a recheck."""

@@ -73,9 +73,9 @@ def _is_deadlock(space: LazyStateSpace, state: State) -> bool:
 def counterexample(space: LazyStateSpace, violation: PlainViolation) -> Trace:
     """Return the execution in plain Python by which the recheck has reached a violation."""
     # Imported lazily, because most rechecks find nothing.
-    from quorate.execution.explain_property import explain_property
-    from quorate.execution.explain_step import attempt_step
-    from quorate.execution.participants import Participants
+    from quorate.execution.explanation.explain_property import explain_property
+    from quorate.execution.explanation.explain_step import attempt_step
+    from quorate.execution.trace_building.participants import Participants
 
     model = in_plain_python(space.model)
     path = [*space.path_to(violation.state), *([] if violation.successor is None else [violation.successor])]

@@ -22,8 +22,8 @@ from quorate.compiler.ir_walk import child_nodes, locals_read, read_set, walk_ir
 from quorate.data.errors import Diagnostic, LoadError
 from quorate.data.reasons.size_advice import RecordedSenders, RetainedMessages, SizeAdvice
 from quorate.data.results import Growth
+from quorate.language.hints.size_hints import source_with_keywords
 from quorate.language.model import Model
-from quorate.language.size_hints import source_with_keywords
 from quorate.language.types import BoolType, NetworkType, NodeType, RecordType, Type
 
 LATE = 1

@@ -15,11 +15,11 @@ from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
 from quorate.compiler.ir_walk import read_set
 from quorate.data.property_kinds import state_count
 from quorate.execution.conditions import ConditionError, condition_holds
+from quorate.language.inspection.unbounded_int import has_unbounded_int
 from quorate.language.state import State
 from quorate.language.types import Type, version_types
 from quorate.language.types.sampling import sample_value
 from quorate.language.types.versions import init_version_counters
-from quorate.language.unbounded_int import has_unbounded_int
 
 SAMPLES = 200
 Z3_RESOURCE_LIMIT = 2_000_000

@@ -13,10 +13,10 @@ from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import QuorateError
 from quorate.data.results import CannotFail, CheckResult, PropertyResults
 from quorate.execution.conditions import ConditionError, condition_holds
+from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.size_parameters import increment_sizes, size_parameters
 from quorate.search.initial_states import count_initial_choices
 
 MAX_INITIAL_CHOICES = 1000

@@ -18,9 +18,9 @@ from quorate.data.errors import Span
 from quorate.data.obligations import BypassedUpdate
 from quorate.data.trace import Trace
 from quorate.execution.state_estimation import find_step_between
-from quorate.language.call_graph import CallGraph, function_tree
+from quorate.language.code_analysis.call_graph import CallGraph, function_tree
+from quorate.language.code_analysis.members import method_function
 from quorate.language.history.effects import history_variables
-from quorate.language.members import method_function
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.source.locations import node_span

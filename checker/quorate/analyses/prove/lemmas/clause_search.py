@@ -21,9 +21,9 @@ from quorate.analyses.prove.lemmas.samples import StateSample
 from quorate.analyses.prove.lemmas.truth_table import Assignments, MultiSizeTruthTable, TruthArray, TruthTable
 from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
-from quorate.language.generated_steps import step_label
 from quorate.language.properties.base import Property
 from quorate.language.state import State
+from quorate.language.transform.generated_steps import step_label
 from quorate.language.types import Type
 
 MAX_CANDIDATES, MAX_LEMMAS_PER_CTI = 40, 8

@@ -19,8 +19,8 @@ from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import ExpansionStop
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
-from quorate.language.active_assumptions import satisfies_assumptions
-from quorate.language.size_parameters import size_parameters
+from quorate.language.inspection.active_assumptions import satisfies_assumptions
+from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.types import IntType, NodeType
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.expander import Expander

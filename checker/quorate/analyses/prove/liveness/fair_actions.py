@@ -22,9 +22,9 @@ from quorate.analyses.prove.parameterized.values import Value, equal_terms, for_
 from quorate.compiler import ir
 from quorate.data.reasons.liveness import FairnessNotUsed
 from quorate.data.verdict import FairAction
+from quorate.language.inspection.unbounded_int import has_unbounded_int
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.types import NodeType, SetType
-from quorate.language.unbounded_int import has_unbounded_int
 from quorate.smt.terms import BoolTerm, and_, implies, not_
 from quorate.smt.values import CannotEncode
 

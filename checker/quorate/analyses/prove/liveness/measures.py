@@ -8,6 +8,7 @@ from typing import Any, Literal
 
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.values import Value, equal_terms, for_all, ite, variants
+from quorate.language.inspection.unbounded_int import has_unbounded_int
 from quorate.language.types import (
     UNBOUNDED,
     BagType,
@@ -23,7 +24,6 @@ from quorate.language.types import (
     Type,
     UnionType,
 )
-from quorate.language.unbounded_int import has_unbounded_int
 from quorate.smt.terms import BoolTerm, IntTerm, and_, implies, int_lt, not_, or_
 
 Direction = Literal["grows", "shrinks"]

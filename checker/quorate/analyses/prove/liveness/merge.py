@@ -13,8 +13,8 @@ from quorate.data.reasons.unproved import ReachableFailure
 from quorate.data.reasons.vacuous import NoVerdicts
 from quorate.data.results import PropertyResult, PropertyResults, fault_result
 from quorate.data.verdict import Inconclusive, Proof, Proved, Vacuous, Verdict, Violated, worst_verdict
-from quorate.language.generated_steps import step_labels
 from quorate.language.model import Model
+from quorate.language.transform.generated_steps import step_labels
 
 
 def result_without_invariants(model: Model) -> ProofResult:

@@ -13,10 +13,10 @@ from quorate.analyses.prove.parameterized.values import find_symbols
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.data.trace import Trace
-from quorate.execution.explain_property import explain_property
+from quorate.execution.explanation.explain_property import explain_property
 from quorate.execution.lasso_evaluation import non_stuttering_steps
 from quorate.execution.native_run import Execution
-from quorate.execution.participants import Participants
+from quorate.execution.trace_building.participants import Participants
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.smt.contexts import new_z3_context

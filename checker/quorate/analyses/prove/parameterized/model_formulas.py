@@ -27,8 +27,8 @@ from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import read_set
 from quorate.data.errors import Diagnostic, Span
 from quorate.host.interrupt import abort_if_overdue
-from quorate.language.generated_steps import transaction_of
 from quorate.language.properties.base import Property
+from quorate.language.transform.generated_steps import transaction_of
 from quorate.smt.terms import BoolTerm, and_, not_, or_
 from quorate.smt.values import CannotEncode
 

@@ -13,9 +13,9 @@ from quorate.analyses.prove.parameterized.parametric_model import (
 from quorate.analyses.prove.parameterized.symbolic_parameters import SymbolicParameters, entails, is_satisfiable
 from quorate.data.errors import Diagnostic
 from quorate.data.proof_scope import ParameterRange, ProofScope
+from quorate.language.inspection.scope_limits import fixed_limits, instance_scope
 from quorate.language.model import Model
 from quorate.language.params import evaluate_constant
-from quorate.language.scope_limits import fixed_limits, instance_scope
 from quorate.language.types import WIDE_INT
 from quorate.smt.terms import BoolTerm, and_, in_range
 

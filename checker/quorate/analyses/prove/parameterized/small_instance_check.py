@@ -13,8 +13,8 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.host.deadline import Deadline
 from quorate.language.history.effects import reads_history
+from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.model import Model
-from quorate.language.size_parameters import size_parameters
 from quorate.search.exploration import Exploration
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
 from quorate.search.limits import Limits, default_memory_limit

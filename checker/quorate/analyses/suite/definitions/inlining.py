@@ -18,9 +18,9 @@ from typing import Any
 
 from quorate.compiler.source import COMPREHENSIONS, SourceFunction, assigned_names
 from quorate.language.actions import ActionDeclaration
-from quorate.language.call_graph import CallGraph, function_tree, is_library_function, tree_nodes
-from quorate.language.explicit_copies import without_explicit_copies
-from quorate.language.members import method_function
+from quorate.language.code_analysis.call_graph import CallGraph, function_tree, is_library_function, tree_nodes
+from quorate.language.code_analysis.members import method_function
+from quorate.language.runtime.explicit_copies import without_explicit_copies
 from quorate.language.source.scopes import closure_values
 from quorate.language.source.writes import own_write
 

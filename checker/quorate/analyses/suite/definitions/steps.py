@@ -22,10 +22,10 @@ from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
 from quorate.analyses.suite.definitions.operand_order import OperandSorter
 from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
 from quorate.language.actions import Action, ActionDeclaration, require, within
-from quorate.language.call_graph import is_library_function
-from quorate.language.generated_steps import transaction_of
+from quorate.language.code_analysis.call_graph import is_library_function
 from quorate.language.model import Model
 from quorate.language.source.writes import own_write, written_variable
+from quorate.language.transform.generated_steps import transaction_of
 
 
 @dataclass(frozen=True)

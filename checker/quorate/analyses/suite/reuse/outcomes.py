@@ -17,7 +17,7 @@ from quorate.data.verdict import Violated
 from quorate.host.cache import CacheEntry, ResultStore, default_cache_dir
 from quorate.host.question import UndescribableError
 from quorate.language.loading.finder import find_model
-from quorate.language.object_graph import loaded_model_digest
+from quorate.language.loading.object_graph import loaded_model_digest
 from quorate.smt.cache_key import z3_version
 
 

@@ -14,10 +14,10 @@ from quorate.extensions.database.conditions import reads_row
 from quorate.extensions.database.frontend import templates
 from quorate.extensions.database.frontend.live_locals import LocalPromoted, TransactionMethod
 from quorate.extensions.database.queries import LiveLocal, TableQuery
-from quorate.language.call_graph import CallGraph
+from quorate.language.code_analysis.call_graph import CallGraph
+from quorate.language.code_analysis.members import method_function
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration
-from quorate.language.members import method_function
 from quorate.language.transform.errors import TransformError
 from quorate.language.transform.text_templates import parse_expr
 from quorate.language.types import UNSET

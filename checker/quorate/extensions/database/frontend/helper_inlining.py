@@ -17,7 +17,7 @@ from quorate.extensions.database.frontend.method_scope import UNKNOWN, MethodSco
 from quorate.extensions.database.frontend.query_parser import QueryParser
 from quorate.extensions.database.queries import KEYWORDS
 from quorate.language.actions import ActionDeclaration
-from quorate.language.call_graph import CallGraph
+from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.params import Expression
 from quorate.language.properties.base import Property
 from quorate.language.source.parse_cache import find_function_def, referenced_names

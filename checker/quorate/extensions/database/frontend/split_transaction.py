@@ -14,8 +14,8 @@ from quorate.extensions.database.frontend.live_locals import TransactionMethod
 from quorate.extensions.database.program_points import IDLE, ProgramPoint, StepOperation
 from quorate.extensions.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.extensions.database.shared_locks import LockUsage
-from quorate.language.generated_steps import UNCAUGHT
 from quorate.language.transform.continuations import Continuation, live_names
+from quorate.language.transform.generated_steps import UNCAUGHT
 from quorate.language.transform.splitter import Jump, MethodSplitter, StepFragment
 from quorate.language.transform.text_templates import parse_expr
 

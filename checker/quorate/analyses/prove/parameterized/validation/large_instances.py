@@ -14,8 +14,8 @@ from quorate.analyses.prove.parameterized.validation.samples import BiasedRandom
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import ParameterError
-from quorate.language.active_assumptions import satisfies_assumptions
 from quorate.language.declarations import Resolver
+from quorate.language.inspection.active_assumptions import satisfies_assumptions
 from quorate.language.model import Model
 from quorate.language.params import BinaryExpression, NodeCount, capacity_scale
 from quorate.language.types import (

@@ -9,7 +9,7 @@ from contextlib import suppress
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
-from quorate.language.active_assumptions import assumed_parameters, satisfies_assumptions
+from quorate.language.inspection.active_assumptions import assumed_parameters, satisfies_assumptions
 from quorate.language.model import Model, declared_parameters
 from quorate.language.types import NodeType
 

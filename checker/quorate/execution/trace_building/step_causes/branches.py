@@ -1,0 +1,257 @@
+"""The conditions that decided the path of a replayed step: why it did nothing, set a flag or failed an assertion."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from quorate.execution.explanation.causes.conditions import format_bindings
+from quorate.execution.explanation.explain_property import Explainer
+from quorate.execution.explanation.explain_step import attempt_step
+from quorate.execution.explanation.local_sources import with_definition
+from quorate.execution.explanation.reason import Reason
+from quorate.execution.expressions.expression_text import SourcePrinter
+from quorate.execution.expressions.expression_values import EvalFailure, show_value, try_eval
+from quorate.execution.step_replay import StatementVisit, StepReplay, guard_of, last_name
+from quorate.language.actions import StepDisabled
+from quorate.language.model import Model
+from quorate.language.types import NodeValue
+
+MAX_CONDITIONS = 3
+MAX_CONDITION_CHARS = 200
+PURE_CALLS = frozenset({"len", "min", "max", "sum", "any", "all", "sorted", "get", "values", "items", "count"})
+
+
+def why_no_effect(replay: StepReplay) -> str:
+    """Return the true conditions that made a step return early or skip its last branches, or "" if none did."""
+    visits = replay.visits
+    if replay.error is not None or not visits:
+        return ""
+    index = len(visits) - 1
+    match visits[index].statement:
+        case ast.Return() | ast.Pass() | ast.Continue() if index and _may_write(visits[index - 1].statement):
+            # The branch did its work, which happened to change nothing.
+            return ""
+        case ast.Return() | ast.Pass() | ast.Continue():
+            return facts_text(_enclosing_facts(replay, index)[-1:] or _skipped_branches(replay, index - 1))
+        case ast.While(test, [first, *_]) if first.lineno > test.lineno:
+            # A process is busy waiting. A loop on one line has only one visit, even if it ends.
+            return facts_text(_facts(replay, index, test, True))
+    return facts_text(_skipped_branches(replay, index))
+
+
+def false_guard(replay: StepReplay) -> list[Reason]:
+    """Return the explanation of the guard that disables a step, or [] if none does."""
+    if not isinstance(replay.error, StepDisabled) or not replay.visits:
+        return []
+    last = len(replay.visits) - 1
+    if (guard := guard_of(replay.visits[last].statement)) is not None:
+        return _facts(replay, last, guard, False, as_written=True)
+    # The guard is in a helper that computes a value.
+    reason = attempt_step(replay.model, replay.action, replay.arguments, replay.before).blocked
+    return [reason] if reason is not None and reason.places() else []
+
+
+def why_assigned(replay: StepReplay, name: str, value: bool) -> list[Reason]:
+    """Return the true conditions under which a step's only assignment to the variable or field `name` gave `value`."""
+    writes = [index for index, visit in enumerate(replay.visits) if name in _assigned_attributes(visit.statement)]
+    if len(writes) != 1:
+        return []
+    match replay.visits[writes[0]].statement:
+        case ast.Assign(_, source) if all(isinstance(part, ast.Constant) for part in getattr(source, "elts", [source])):
+            return _controlling_facts(replay, writes[0])
+        case ast.Assign([ast.Tuple() | ast.List(), *_]):
+            return []
+        case ast.Assign(_, source) | ast.AugAssign(_, ast.BitOr() | ast.BitAnd(), source):
+            return _facts(replay, writes[0], source, value)
+    return []
+
+
+def why_assertion_fails(replay: StepReplay) -> list[Reason]:
+    """Return the true conditions that contradict the assertion at which a step ended, or that led to `assert False`."""
+    last = len(replay.visits) - 1
+    match replay.visits[last].statement if replay.visits and isinstance(replay.error, AssertionError) else None:
+        case ast.Assert(ast.Constant()) | ast.Raise():
+            return _controlling_facts(replay, last)
+        case ast.Assert(test):
+            return _facts(replay, last, test, False)
+    return []
+
+
+def facts_text(facts: list[Reason]) -> str:
+    """Format conditions and their values as one line, or return "" if they name generated variables."""
+    lines = list(dict.fromkeys(map(_fact_line, facts)))
+    text = " and ".join(f"({line})" if " or " in line and len(lines) > 1 else line for line in lines)
+    if re.search(r"\bself\._", text):
+        return ""
+    # In `term > self.term`, only the prefix distinguishes the variable from the local.
+    bare_names = re.findall(r"(?<![\w.])\w+(?![\w=])", text)
+    text = re.sub(r"(?<![\w.])self\.(\w+)", lambda match: match[0 if match[1] in bare_names else 1], text)
+    text = text.replace(" (it is True)", "")
+    return text if len(text) <= MAX_CONDITION_CHARS else f"{text[:MAX_CONDITION_CHARS]}…"
+
+
+def _fact_line(fact: Reason) -> str:
+    line = replace(fact, bindings=()).line() + format_bindings(fact.bindings)
+    # A witness can reduce a quantifier to `s1 == s1`, which explains less than its source.
+    return fact.in_short() if re.search(r"(?<![\w.])(\w+) == \1(?![\w.[(])", line) else line
+
+
+def _skipped_branches(replay: StepReplay, last: int) -> list[Reason]:
+    """Explain the consecutive `if` statements up to the visit `last`, none of whose branches had an effect."""
+    facts: list[Reason] = []
+    for index in range(last, -1, -1):
+        statement = replay.visits[index].statement
+        if not isinstance(statement, ast.If) or len(facts) == MAX_CONDITIONS:
+            break
+        if _only_exits(statement):
+            # If the exit shares the line of its test, it has no visit of its own.
+            if index == last and (taken := _facts(replay, index, statement.test, True)):
+                return taken
+        elif skipped := _facts(replay, index, statement.test, False):
+            # The dispatch on a message's type is no refusal.
+            facts[:0] = [fact for fact in skipped if "isinstance(" not in fact.text]
+        else:
+            break
+    return facts
+
+
+def _may_write(statement: ast.stmt) -> bool:
+    is_call = isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Call)
+    return bool(_assigned_attributes(statement)) or (is_call and guard_of(statement) is None)
+
+
+def _only_exits(branch: ast.If) -> bool:
+    return isinstance(branch.body[0], ast.Return)
+
+
+def _controlling_facts(replay: StepReplay, index: int) -> list[Reason]:
+    """Explain the `if` statements around a visit or, if there are none, the last guard or early exit before it."""
+    if facts := _enclosing_facts(replay, index):
+        return facts
+    for earlier in reversed(range(index)):
+        statement, frame, _ = replay.visits[earlier]
+        if (guard := guard_of(statement)) is not None:
+            return _facts(replay, earlier, guard, True)
+        if isinstance(statement, ast.If) and frame is replay.visits[index].frame and _only_exits(statement):
+            return _facts(replay, earlier, statement.test, False)
+        if isinstance(statement, ast.If | ast.For | ast.While | ast.Match | ast.Try):
+            # This statement, rather than an earlier guard, may have decided.
+            break
+    return []
+
+
+def _enclosing_facts(replay: StepReplay, index: int) -> list[Reason]:
+    """Explain the innermost `if` statements around a visit, and around the calls that led to it, outermost first."""
+    inner = replay.visits[index]
+    facts: list[Reason] = []
+    for earlier in reversed(range(index)):
+        visit = replay.visits[earlier]
+        statement = visit.statement
+        if visit.frame is inner.frame.f_back:
+            inner = visit
+        elif isinstance(statement, ast.If) and visit.frame is inner.frame and inner.statement in ast.walk(statement):
+            if statement is inner.statement or len(facts) == MAX_CONDITIONS:
+                # An earlier iteration of a loop.
+                break
+            is_taken = any(inner.statement in ast.walk(part) for part in statement.body)
+            if is_taken or not facts:
+                explained = _facts(replay, earlier, statement.test, is_taken)
+                if not explained:
+                    break
+                facts[:0] = explained
+            inner = visit
+    return facts
+
+
+def _facts(
+    replay: StepReplay, index: int, condition: ast.expr, outcome: bool, *, as_written: bool = False
+) -> list[Reason]:
+    """Explain a visit's condition as a true statement, unless `as_written`. Return [] if its value is not `outcome`."""
+    # A `finally` block changes the values after the replay has stopped.
+    if any(getattr(visit.statement, "finalbody", None) for visit in replay.visits[:index]):
+        return []
+    env = replay.scope_at(index)
+    if _truth(condition, env) is not outcome:
+        return []
+    frame = replay.visits[index].frame
+    definitions = _current_definitions(
+        [visit.statement for visit in replay.visits[:index] if visit.frame is frame], env
+    )
+    printer = SourcePrinter(frame.f_code.co_filename, _shown_values(replay.visits[: index + 1], env))
+    for name, source in definitions.items():
+        defined = with_definition(printer, name, source, env)
+        printer = replace(defined, names={**defined.names, **printer.names})
+    booleans = {name: source for name, source in definitions.items() if isinstance(env[name], bool)}
+    fact = _normalized(condition, booleans, is_negated=not (outcome or as_written))
+    reason = Explainer().explain(fact, env, printer)
+    # A condition with a side effect gives other values each time.
+    is_repeatable = _truth(condition, env) is outcome and Explainer().explain(fact, env, printer) == reason
+    return [reason] if is_repeatable else []
+
+
+def _truth(condition: ast.expr, env: dict[str, Any]) -> bool | None:
+    value = try_eval(condition, env)
+    return None if isinstance(value, EvalFailure) else bool(value)
+
+
+def _normalized(condition: ast.expr, booleans: Mapping[str, ast.expr], *, is_negated: bool) -> ast.expr:
+    """Replace Boolean locals by their definitions, and move negations inward, where `not a == b` reads `a != b`."""
+    match condition:
+        case ast.Name(name) if name in booleans:
+            return _normalized(booleans[name], booleans, is_negated=is_negated)
+        case ast.UnaryOp(ast.Not(), operand):
+            return _normalized(operand, booleans, is_negated=not is_negated)
+        case ast.BoolOp(operator, operands):
+            dual = ast.Or() if isinstance(operator, ast.And) else ast.And()
+            parts = [_normalized(operand, booleans, is_negated=is_negated) for operand in operands]
+            combined = ast.copy_location(ast.BoolOp(dual if is_negated else operator, parts), condition)
+            # The operands may come from other lines.
+            vars(combined)["is_sourceless"] = True
+            return combined
+    return ast.copy_location(ast.UnaryOp(ast.Not(), condition), condition) if is_negated else condition
+
+
+def _shown_values(visits: list[StatementVisit], env: dict[str, Any]) -> dict[str, str]:
+    """Return the text that replaces each local that holds a node, and each index such as `m.dst` or `i`."""
+    frame = visits[-1].frame
+    shown = {name: show_value(env[name]) for name in frame.f_locals if isinstance(env.get(name), NodeValue)}
+    nodes = (node for visit in visits if visit.frame is frame for node in ast.walk(visit.statement))
+    for index in (node.slice for node in nodes if isinstance(node, ast.Subscript)):
+        match index:
+            case ast.Name(name) | ast.Attribute(ast.Name(name)) if not isinstance(env.get(name), Model):
+                if isinstance(value := try_eval(index, env), NodeValue | int):
+                    shown[ast.unparse(index)] = show_value(value)
+    return shown
+
+
+def _current_definitions(statements: list[ast.stmt], env: dict[str, Any]) -> dict[str, ast.expr]:
+    """Return the locals whose last assignment would still give their value, with the assigned expression."""
+    rebound: set[str] = set()
+    definitions = []
+    for statement in reversed(statements):
+        match statement:
+            case ast.Assign([ast.Name(name)], source) if name not in rebound:
+                calls = {last_name(node.func) for node in ast.walk(source) if isinstance(node, ast.Call)}
+                reads = {node.id for node in ast.walk(source) if isinstance(node, ast.Name)}
+                is_pure = reads and calls <= PURE_CALLS and reads.isdisjoint({name, *rebound})
+                if is_pure and try_eval(source, env) == env[name]:
+                    definitions.append((name, source))
+        rebound.update(
+            node.id
+            for part in ast.iter_child_nodes(statement)
+            if isinstance(part, ast.expr)
+            for node in ast.walk(part)
+            if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)
+        )
+    return dict(reversed(definitions))
+
+
+def _assigned_attributes(statement: ast.stmt) -> list[str]:
+    if not isinstance(statement, ast.Assign | ast.AugAssign):
+        return []
+    targets = (node for node in ast.walk(statement) if isinstance(node, ast.Attribute | ast.Subscript))
+    return [last_name(node) for node in targets if isinstance(node.ctx, ast.Store)]

@@ -1,0 +1,1 @@
+"""What a model's methods call and read, according to their source. Read `members.py` first."""

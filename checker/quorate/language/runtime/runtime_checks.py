@@ -1,0 +1,282 @@
+"""Instrumentation of the code that only CPython runs, which gives it the guarantees of compiled code.
+
+The result of a step must not depend on the hash seed, a step must end, and a comparison that can never be true is a
+mistake. The compiler establishes all this before a search. Here `runtime_hooks` does it while the code runs.
+"""
+
+from __future__ import annotations
+
+import ast
+import copy
+import inspect
+from types import CodeType, FunctionType
+from typing import Any
+from weakref import WeakSet
+
+from quorate.language.code_analysis.call_graph import definition_tree, named_functions
+from quorate.language.python_types import data_members
+from quorate.language.runtime.references import instrument_function
+from quorate.language.source.bytecode import call_hook
+from quorate.language.source.scopes import is_local, nonlocal_value
+
+COMPARISON_HOOKS = {
+    ast.Eq: "equal",
+    ast.NotEq: "equal",
+    ast.In: "contained",
+    ast.NotIn: "contained",
+    ast.Is: "identical",
+    ast.IsNot: "identical",
+}
+NEGATED_COMPARISONS = (ast.NotEq, ast.NotIn, ast.IsNot)
+TRUTH_TESTS = ("require", "within", "bool")
+READ_ONLY_CALLS = {
+    *("abs", "all", "any", "bool", "enumerate", "frozenset", "int", "isinstance", "len", "list", "max", "min"),
+    *("range", "set", "sorted", "sum", "tuple", "zip"),
+    *("count", "get", "index", "isdisjoint", "issubset", "issuperset", "items", "keys", "of", "values"),
+    *("chain", "combinations", "from_iterable", "permutations", "product", "reversed"),
+    *("copy", "difference", "intersection", "union"),
+    "ascending",  # the hook
+}
+UNORDERED_CONSUMERS = ("all", "any", "frozenset", "len", "max", "min", "set", "sorted", "sum")
+
+_CHECKED_CODE: WeakSet[CodeType] = WeakSet()
+
+
+def add_runtime_checks(function: FunctionType, model: Any, *, is_predicate: bool) -> None:
+    """Instrument a function of a model class. The result of a predicate is tested for truth."""
+    instrument_function(function, model, _PickSources(function, model), _RuntimeChecks(is_predicate=is_predicate))
+    _CHECKED_CODE.add(function.__code__)
+
+
+def prepare_picks(root: Any, model: Any) -> None:
+    """Instrument a function and its helpers if they pick or build a set. A search has done so, but not a script."""
+    functions = named_functions(model, [root])
+    nodes = (node for function in functions for node in ast.walk(definition_tree(function) or ast.Pass()))
+    if any(_is_pick_syntax(node) or _is_set_syntax(node) for node in nodes):
+        for function in functions:
+            if function.__code__ not in _CHECKED_CODE:
+                add_runtime_checks(function, model, is_predicate=False)
+
+
+def _is_set_syntax(node: ast.AST) -> bool:
+    return isinstance(node, ast.Set | ast.SetComp) or getattr(node, "id", None) in ("set", "frozenset")
+
+
+def _is_pick_syntax(node: ast.AST) -> bool:
+    match node:
+        case ast.Name("next") | ast.Attribute(_, "next" | "pop" | "__next__") | ast.keyword("key"):
+            return True
+    return False
+
+
+class _PickSources(ast.NodeTransformer):
+    """A transformer that spares a comprehension the orders of its sources which cannot matter to its consumer."""
+
+    def __init__(self, function: FunctionType, model: Any) -> None:
+        self.function = function
+        self.model = model
+
+    def visit_Call(self, node: ast.Call) -> ast.AST:
+        self.generic_visit(node)
+        has_key = any(keyword.arg == "key" for keyword in node.keywords)
+        match node:
+            case ast.Call(ast.Name("next"), [ast.GeneratorExp(_, [first, *others]), *_]) if self._is_builtin("next"):
+                if first.ifs and not others and self._only_reads(first.ifs):
+                    first.iter = call_hook("first_match", first.iter, first.iter, _filter_function(first))
+            case ast.Call(
+                ast.Name("min" | "max" as name), [ast.GeneratorExp(item, loops) | ast.ListComp(item, loops)]
+            ) if has_key and self._is_builtin(name):
+                first, *others = loops
+                first.iter = call_hook("ranked", first.iter, first.iter)
+                node.args = [ast.copy_location(ast.GeneratorExp(item, loops), node.args[0])]
+            case ast.Call(ast.Name(name), [ast.GeneratorExp() | ast.ListComp() as items], options):
+                is_ordered = any(option.arg not in ("default", "reverse") for option in options)
+                if name in UNORDERED_CONSUMERS and not is_ordered and self._is_builtin(name):
+                    self._ignore_order(items)
+                return node
+            case _:
+                return node
+        for loop in others:
+            loop.iter = call_hook("any_order", loop.iter, loop.iter)
+        return node
+
+    def visit_SetComp(self, node: ast.SetComp) -> ast.AST:
+        self.generic_visit(node)
+        self._ignore_order(node)
+        return node
+
+    def _ignore_order(self, items: ast.GeneratorExp | ast.ListComp | ast.SetComp) -> None:
+        if self._only_reads([items]):
+            for loop in items.generators:
+                loop.iter = call_hook("ascending", loop.iter, loop.iter)
+
+    def _is_builtin(self, name: str) -> bool:
+        return not is_local(self.function, name) and nonlocal_value(self.function, name) is None
+
+    def _only_reads(self, conditions: list[ast.expr]) -> bool:
+        """Return True if evaluating the conditions for more elements than Python would has no effect, and no pick."""
+        nodes = [node for condition in conditions for node in ast.walk(condition)]
+        if any(isinstance(node, ast.NamedExpr) for node in nodes):
+            return False
+        roots = [nonlocal_value(self.function, node.id) for node in nodes if isinstance(node, ast.Name)]
+        for name in (node.attr for node in nodes if isinstance(node, ast.Attribute)):
+            roots += [inspect.getattr_static(self.model, name, None), *data_members(self.model, name)]
+        helpers = {helper: definition_tree(helper) for helper in named_functions(self.model, roots)}
+        callable_names = READ_ONLY_CALLS | {helper.__name__ for helper, tree in helpers.items() if tree is not None}
+        nodes += [
+            node for tree in helpers.values() if tree is not None for line in tree.body for node in ast.walk(line)
+        ]
+        return not any(_is_pick_syntax(node) or _may_write(node, callable_names) for node in nodes)
+
+
+def _may_write(node: ast.AST, callable_names: set[str]) -> bool:
+    match node:
+        case ast.Call(ast.Name(name) | ast.Attribute(_, name)):
+            # A capitalized name is a class or a message type.
+            return name not in callable_names and not name[0].isupper()
+        case ast.Attribute() | ast.Subscript():
+            return not isinstance(node.ctx, ast.Load)
+    return isinstance(node, ast.Call | ast.AugAssign)
+
+
+def _filter_function(loop: ast.comprehension) -> ast.expr:
+    """Return a function from a list to its elements that pass the filters of a loop, each replaced by True."""
+    function = ast.parse("lambda __items__: [True for _ in __items__]", mode="eval").body
+    for node in ast.walk(function):
+        ast.copy_location(node, loop.iter)
+    [inner] = (node for node in ast.walk(function) if isinstance(node, ast.comprehension))
+    inner.target = copy.deepcopy(loop.target)
+    inner.ifs = copy.deepcopy(loop.ifs)
+    return function
+
+
+class _RuntimeChecks(ast.NodeTransformer):
+    def __init__(self, *, is_predicate: bool) -> None:
+        self.is_predicate = is_predicate
+        self.function_depth = 0
+        self.optional: set[str] = set()
+
+    def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.AST:
+        self.optional |= _optional_parameters(node.args)
+        self.function_depth += 1
+        self.generic_visit(node)
+        self.function_depth -= 1
+        return node
+
+    def visit_Return(self, node: ast.Return) -> ast.AST:
+        self.generic_visit(node)
+        if self.is_predicate and self.function_depth == 1 and node.value is not None:
+            node.value = self._condition(node.value)
+        return node
+
+    def visit_While(self, node: ast.While) -> list[ast.stmt]:
+        self.generic_visit(node)
+        node.test = self._condition(node.test)
+        counter = f"__iterations_{node.lineno}__"
+        node.body.insert(0, _assign(counter, call_hook("count_iteration", node.test, ast.Name(counter, ast.Load()))))
+        return [_assign(counter, ast.copy_location(ast.Constant(0), node.test)), node]
+
+    def visit_Compare(self, node: ast.Compare) -> ast.AST:
+        if (conjunction := _as_conjunction(node)) is not None:
+            return self.generic_visit(conjunction)
+        self.generic_visit(node)
+        [operator, *others] = node.ops
+        if others or type(operator) not in COMPARISON_HOOKS:
+            return node
+        result = call_hook(COMPARISON_HOOKS[type(operator)], node, node.left, node.comparators[0])
+        is_negated = isinstance(operator, NEGATED_COMPARISONS)
+        return ast.copy_location(ast.UnaryOp(ast.Not(), result), node) if is_negated else result
+
+    def visit_Call(self, node: ast.Call) -> ast.AST:
+        self.generic_visit(node)
+        match node:
+            case ast.Call(ast.Name(name), [argument]) if name in TRUTH_TESTS:
+                node.args = [self._condition(argument)]
+            case ast.Call(ast.Name("super")):
+                pass
+            case ast.Call(ast.Attribute(owner, "pop"), [], []):
+                return call_hook("pop", node, owner)
+            case _:
+                node.func = call_hook("callee", node.func, node.func)
+                node.args = list(map(_component, node.args))
+        return node
+
+    def generic_visit(self, node: ast.AST) -> ast.AST:
+        super().generic_visit(node)
+        match node:
+            case ast.For():
+                node.iter = _loop_source(node)
+            case ast.comprehension():
+                node.iter = _loop_source(node)
+                node.ifs = list(map(self._condition, node.ifs))
+            case ast.Match(subject, cases) if values := _value_patterns(cases):
+                node.subject = call_hook("subject", subject, subject, *values)
+            case ast.match_case(_, ast.expr() as guard):
+                node.guard = self._condition(guard)
+            case ast.Starred(ctx=ast.Load()) | ast.YieldFrom() | ast.Assign([ast.Tuple() | ast.List()]):
+                node.value = _iterable(node.value)
+            case ast.Assign():
+                node.value = _component(node.value)
+            case ast.AugAssign(ast.Name(name)):
+                target = ast.copy_location(ast.Name(name, ast.Load()), node.target)
+                node.value = call_hook("augment", node, target, node.value, ast.Constant(name))
+            case ast.AugAssign(_, operator):
+                hook = "in_fixed_order" if isinstance(operator, ast.Add) else "before_change"
+                node.value = call_hook(hook, node, node.value)
+            case ast.If() | ast.IfExp() | ast.Assert():
+                node.test = self._condition(node.test)
+            case ast.UnaryOp(ast.Not()):
+                node.operand = self._condition(node.operand)
+            case ast.BoolOp(_, [*tested, last]):
+                # The last operand is only passed on, as in `key or default_key`.
+                node.values = [*map(self._condition, tested), last]
+        return node
+
+    def _condition(self, node: ast.expr) -> ast.expr:
+        # A parameter such as `key=None` may hold a function, and is tested to see whether it was passed.
+        is_optional = isinstance(node, ast.Name) and node.id in self.optional
+        return node if is_optional else call_hook("condition", node, node)
+
+
+def _optional_parameters(parameters: ast.arguments) -> set[str]:
+    positional = zip(reversed(parameters.args), reversed(parameters.defaults), strict=False)
+    defaults = [*positional, *zip(parameters.kwonlyargs, parameters.kw_defaults, strict=True)]
+    return {name.arg for name, value in defaults if isinstance(value, ast.Constant) and value.value is None}
+
+
+def _as_conjunction(chain: ast.Compare) -> ast.BoolOp | None:
+    """Rewrite `a == b == c` as `a == b and b == c`. Return None if evaluating `b` twice may have an effect."""
+    inner = [part for operand in chain.comparators[:-1] for part in ast.walk(operand)]
+    if not inner or any(isinstance(part, ast.Call | ast.NamedExpr) for part in inner):
+        return None
+    lefts = copy.deepcopy([chain.left, *chain.comparators[:-1]])
+    links = zip(lefts, chain.ops, chain.comparators, strict=True)
+    tests: list[ast.expr] = [ast.copy_location(ast.Compare(left, [op], [right]), chain) for left, op, right in links]
+    return ast.copy_location(ast.BoolOp(ast.And(), tests), chain)
+
+
+def _value_patterns(cases: list[ast.match_case]) -> list[ast.expr]:
+    """Return the values of a `match` whose patterns, apart from a default and None, are all values."""
+    patterns = [part for case in cases for part in getattr(case.pattern, "patterns", None) or [case.pattern]]
+    is_flat = all(
+        isinstance(case.pattern, ast.MatchValue | ast.MatchOr | ast.MatchAs | ast.MatchSingleton) for case in cases
+    )
+    if not is_flat or not all(isinstance(part, ast.MatchValue | ast.MatchAs | ast.MatchSingleton) for part in patterns):
+        return []
+    return [copy.deepcopy(part.value) for part in patterns if isinstance(part, ast.MatchValue)]
+
+
+def _loop_source(loop: ast.For | ast.comprehension) -> ast.expr:
+    return call_hook("iterable" if isinstance(loop.target, ast.Name) else "rows", loop.iter, _component(loop.iter))
+
+
+def _iterable(node: ast.expr) -> ast.expr:
+    return call_hook("iterable", node, _component(node))
+
+
+def _component(node: ast.expr) -> ast.expr:
+    return call_hook("component", node, node) if isinstance(node, ast.Attribute | ast.Subscript) else node
+
+
+def _assign(name: str, value: ast.expr) -> ast.stmt:
+    return ast.copy_location(ast.Assign([ast.Name(name, ast.Store())], value), value)
