@@ -39,7 +39,8 @@ def load(path: Path) -> ModelBuild:
 
 
 def finds_bug(path: Path) -> bool:
-    return run("check", str(path), "--no-z3", "--threads", "1", "--max-states", "2M").returncode == Exit.SAFETY
+    limits = "--max-states", "2M", "--max-time", "60"
+    return run("check", str(path), "--no-z3", "--threads", "1", *limits).returncode == Exit.SAFETY
 
 
 def compiles(path: Path) -> bool:
