@@ -32,6 +32,10 @@ LEFT_OUT = (
     *(f"{package}/extensions/{name}" for package in ("quorate", "quorate_reports") for name in UNUSED_EXTENSIONS),
     *(f"jinja2/{name}.py" for name in ("constants", "ext", "meta", "nativetypes", "sandbox")),
     "quorate/compiler/diagnostics/errors_page.py",
+    # Only native code compacts states and follows chains.
+    *(f"quorate/search/{name}.py" for name in ("compact_set", "compact_set_codegen", "compacting_search")),
+    *(f"quorate/search/chains/{name}.py" for name in ("chain_search", "chain_thread", "split_codegen")),
+    *(f"quorate_reports/cli/{name}.py" for name in ("completion", "main")),
     "quorate_reports/commands/disk_search",
     *(f"quorate_reports/commands/check/{name}.py" for name in ("command", "lint", "model_files", "sweep", "watch")),
     *(f"quorate_reports/formats/{name}.py" for name in ("github", "junit")),
@@ -42,9 +46,12 @@ LEFT_OUT = (
     "quorate_reports/formats/schemas",
 )
 """Modules omitted to keep the download small. The page only checks, proves and explores a model."""
-PROVER = "analyses/prove"
-"""The folder of `quorate` that is downloaded with z3, before the first proof."""
-IMPORTED_BY_CHECK = tuple(f"{PROVER}/{name}.py" for name in ("__init__", "background_prover", "proof_cache"))
+PROVER = ("analyses/prove/", "smt/")
+"""The folders of `quorate` that are downloaded with z3, before the first proof."""
+IMPORTED_BY_CHECK = (
+    *(f"analyses/prove/{name}.py" for name in ("__init__", "background_prover", "proof_cache")),
+    *(f"smt/{name}.py" for name in ("__init__", "cache_key")),
+)
 
 
 def main(pyodide: Path, compiled: Path, site: Path) -> None:
@@ -76,7 +83,8 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
 
 
 def _needs_z3(file: Path, checker: Path) -> bool:
-    is_prover = file.is_relative_to(checker / PROVER) and file.relative_to(checker).as_posix() not in IMPORTED_BY_CHECK
+    path = file.relative_to(checker).as_posix()
+    is_prover = path.startswith(PROVER) and path not in IMPORTED_BY_CHECK
     return is_prover or b"import z3" in file.read_bytes().splitlines()
 
 
