@@ -63,7 +63,8 @@ class ProveOptions:
     """Prove with z3 that a model's invariants hold in executions of any length and, if possible, for any number of
     nodes.
 
-    Quorate tries to infer missing lemmas, for 20 s or until --max-time. If the proof is still incomplete, the
+    Quorate tries to infer missing lemmas. Its budget counts work: 20 s on a fast machine, or a minute on a slow one.
+    --max-time replaces it. The proofs before and after inference take extra time. If the proof is still incomplete, the
     counterexample to induction is saved with its diagram.
 
     Liveness properties are proved under the model's fairness. They get a brief attempt and do not affect the exit code,
