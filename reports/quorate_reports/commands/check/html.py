@@ -118,7 +118,7 @@ def check_to_html(
             *reduction_lines(result),
             *describe_uncaught_errors(result.uncaught_errors),
             *(printable(describe_note(note)) for note in notes),
-            *([printable(" ".join(describe_size_advice(result.advice).split()))] if result.advice else []),
+            *([_as_paragraph(describe_size_advice(result.advice))] if result.advice else []),
         ],
         warnings=[printable(warning) for warning in result.warnings],
         facts=_statistics_rows(result),
@@ -193,6 +193,12 @@ def _property_remarks(item: PropertyResult, result: CheckResult) -> tuple[str, .
     used = proof.lemmas if proof is not None and proof.status == "inductive" else ()
     lemmas = f"proved with {', '.join(used)}" if used else ""
     return tuple(text for text in (verdict_remark(item), inconclusive, unsolved, lemmas) if text)
+
+
+def _as_paragraph(advice: str) -> str:
+    """Join the lines of some advice. An indented line is code, which ends its sentence."""
+    lines = (f"`{line.strip()}`." if line.startswith(" ") else line for line in advice.split("\n"))
+    return printable(" ".join(lines))
 
 
 def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
