@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from quorate.data.errors import LoadError, UsageError
+from quorate.data.errors import Diagnostic, LoadError, UsageError
 from quorate.data.trace import Fault
 from quorate.language import versions
 from quorate.language.actions import Action, StepDisabled, StepPruned
@@ -32,6 +32,7 @@ from quorate.language.runtime.picks import (
     run_on_tape,
 )
 from quorate.language.runtime.runtime_errors import fault_from_exception, is_beyond_python
+from quorate.language.source.locations import find_declaration
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.types import (
     UNSET,
@@ -205,7 +206,10 @@ class Interpreter:
                 try:
                     declared[name] = self.initial_value(name)
                 except ModelFault as fault:
-                    raise LoadError(f"the init= of {name} does not fit its type: {fault}") from None
+                    message = f"the init= of {name} does not fit its type: {fault}"
+                    statement = find_declaration(type(self.model), name)
+                    span = None if statement is None else statement.keyword_span("init")
+                    raise LoadError(message, diagnostics=(Diagnostic("Q006", message, span),)) from None
         start = State(self.variables, init_version_counters(self.variables, self.make_state(declared)._values))
         if not inits:
             yield self._check_version_slots(Transition("init", {}, start))
