@@ -45,11 +45,22 @@ from hypothesis import settings
 settings.register_profile("few", derandomize=True, max_examples=30, database=None, deadline=None)
 settings.load_profile("few")
 """
+WITHOUT_PROGRESS = """
+from quorate_reports.cli import main, progress
+
+progress.PLAIN_INTERVAL = 3_600.0
+main.main()
+"""
 
 
 def run(command: str, quorate) -> str:
     """Run a command and return its output, with pytest's duration normalized to one second."""
     program, *words = shlex.split(command)
+    if program == "quorate" and words[0] == "prove":
+        # z3 numbers its own names per process, so earlier proofs would change which lemmas are inferred.
+        words = [sys.executable, "-c", WITHOUT_PROGRESS, *words]
+        ended = subprocess.run(words, capture_output=True, text=True, check=False)
+        return ended.stdout + ended.stderr
     if program == "quorate":
         ended = quorate(*words)
         return ended.out + ended.err
