@@ -59,7 +59,7 @@ class ProofCompletion:
         self.best = best
         self.optional = tuple(options.for_any)
         """The parameters that the proof still tries to generalize, although it need not."""
-        self.budget = WorkBudget(options.lemma_time, session.deadline)
+        self.budget = WorkBudget(options.lemma_time, session.deadline, options.stall_time)
         self.why_no_lemmas: InferenceFailure | None = None
         self.missing_lemma: MissingLemma | None = None
         self.false_elsewhere: FalseElsewhere | None = None
@@ -172,6 +172,7 @@ class ProofCompletion:
             options.unbounded,
             self.optional,
             options.lemma_time,
+            options.stall_time,
         )
         return solver_cache_entry(self.build.cache_dir, "inference", *question)
 

@@ -21,6 +21,8 @@ class ProofOptions:
     workers: int
     explore_time: float
     lemma_time: float
+    stall_time: float
+    """The part of `lemma_time` that inference may use without progress."""
     diagnosis_time: float
     on_progress: Callable[[str], None]
     suggests_assumption: bool = True

@@ -93,11 +93,15 @@ class LemmasTimedOut(Fieldless):
     """Invariant inference that ran out of time."""
 
 
+class LemmasStalled(Fieldless):
+    """Invariant inference that stopped before the end of its default budget, because it made no progress."""
+
+
 class LemmasUnconfirmed(Fieldless):
     """Lemmas were inferred, but the final proof that uses them did not succeed in the remaining time."""
 
 
-InferenceFailure: TypeAlias = NoLemmaBlocksCti | OnlyInstanceProved | LemmasTimedOut | LemmasUnconfirmed
+InferenceFailure: TypeAlias = NoLemmaBlocksCti | OnlyInstanceProved | LemmasTimedOut | LemmasStalled | LemmasUnconfirmed
 
 
 def describe_failure(failure: InferenceFailure) -> str:
@@ -109,6 +113,8 @@ def describe_failure(failure: InferenceFailure) -> str:
             return f"{name} is proved for {model}, but the parameterized proof fails in {obligation}"
         case LemmasTimedOut():
             return "lemma inference ran out of time or was interrupted"
+        case LemmasStalled():
+            return "lemma inference stopped early because it made no progress; `--max-time 5m` searches for longer"
         case LemmasUnconfirmed():
             return "the inferred lemmas did not prove the properties within the time limit"
         case _:

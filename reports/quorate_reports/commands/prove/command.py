@@ -63,9 +63,9 @@ class ProveOptions:
     """Prove with z3 that a model's invariants hold in executions of any length and, if possible, for any number of
     nodes.
 
-    Quorate tries to infer missing lemmas. Its budget counts work: 20 s on a fast machine, or a minute on a slow one.
-    --max-time replaces it. The proofs before and after inference take extra time. If the proof is still incomplete, the
-    counterexample to induction is saved with its diagram.
+    Quorate tries to infer missing lemmas. Its budget counts work: 20 s on a fast machine, or a minute on a slow one. It
+    stops early after 5 s without progress, unless --max-time is given. The proofs before and after inference take extra
+    time. If the proof is still incomplete, the counterexample to induction is saved with its diagram.
 
     Liveness properties are proved under the model's fairness. They get a brief attempt and do not affect the exit code,
     unless --only names them.
@@ -95,7 +95,9 @@ class ProveOptions:
         metavar="TIME",
         group=LIMITS,
     )
-    max_time: str | None = max_time_option()
+    max_time: str | None = max_time_option(
+        "Stop after TIME (90, 90s, 5m, 1h), all of which lemma inference may use.  [default: no limit]"
+    )
     engine: str = option(
         "--engine",
         "Prove by induction, or use bounded model checking (bmc).",

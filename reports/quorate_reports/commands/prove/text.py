@@ -12,6 +12,7 @@ from quorate.data.nouns import pluralize
 from quorate.data.obligations import Finding
 from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.parameterized import (
+    LemmasStalled,
     LemmasTimedOut,
     LemmasUnconfirmed,
     LemmaUnproved,
@@ -101,6 +102,10 @@ def write_proof(
         write_false_elsewhere(page, result.false_elsewhere, shows_trace=isinstance(result.verdict, Violated))
     _write_inferred_lemmas(page, result, verbose=verbose)
     _write_details(page, result if verbose else _without_many_inferred(result))
+    if isinstance(result.why_no_lemmas, LemmasStalled) and not isinstance(result.verdict, Violated):
+        page.blank()
+        text = describe_failure(result.why_no_lemmas)
+        page.line(f"{text[:1].upper()}{text[1:]}.")
     write_liveness(page, result.liveness)
     write_warnings(page, result.warnings)
     if files:

@@ -2,13 +2,13 @@
 
 import pytest
 
-from quorate import Bool, Model, Node, Set, action, invariant, prove, require
+from quorate import Bool, Int, Model, Node, Seq, Set, action, invariant, prove, require
 from quorate.analyses.prove.defaults import lemma_seconds
-from quorate.analyses.prove.parameterized import query_solver
+from quorate.analyses.prove.parameterized import hypothesis_selection, query_solver
 from quorate.analyses.prove.parameterized.validation.samples import InstanceSampler
 from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
-from quorate.data.reasons.unproved import StepLimitReached
+from quorate.data.reasons.unproved import PossibleCti, StepLimitReached
 from quorate.data.results import ProofNotice
 
 
@@ -31,6 +31,41 @@ def test_a_longer_query_time_raises_the_step_limit(monkeypatch):
     solver = query_solver.ParameterizedSolver(ModelBuild(Lock), Lock.model_properties(), ["Client"])
     assert solver.answer(Query("step", 0, 0, (0,))).why == StepLimitReached()
     assert solver.answer(Query("step", 0, 0, (0,), seconds=1e7)).status == "yes"
+
+
+def test_a_counterexample_at_the_given_size_ends_the_retries(monkeypatch):
+    """Regression: z3 exhausted every strategy on a step that has a counterexample to induction with two nodes."""
+    monkeypatch.setattr(query_solver, "RLIMIT_PER_SECOND", 1)
+    solver = query_solver.ParameterizedSolver(ModelBuild(Relay), [x_is_off, y_is_off, z_is_off], ["Client"])
+    relay = [action.name for action in solver.system.actions].index("relay")
+    assert solver.answer(Query("step", 0, relay, (0,))).why == PossibleCti()
+    assert solver.answer(Query("step", 0, relay, (0, 1, 2))).why == StepLimitReached()
+
+
+def test_a_goal_that_only_raises_an_error_at_the_given_size_is_not_refuted():
+    class Trail(Model):
+        marks = Seq(Int(0, 1), 2, init=())
+
+        @action
+        def mark(self):
+            self.marks.append(1)
+
+        @invariant
+        def reads_beyond_the_end(self):
+            return len(self.marks) == 0 or self.marks[2 * len(self.marks) - 2] >= 0
+
+    selector = hypothesis_selection.HypothesisSelector(ModelBuild(Trail), Trail.model_properties())
+    assert selector.select(0, 0, (0,)) is None
+    assert not selector.refuted
+
+
+def test_hypothesis_selection_skips_a_large_encoding(monkeypatch):
+    def select():
+        return hypothesis_selection.HypothesisSelector(ModelBuild(Lock), Lock.model_properties()).select(0, 0, (0,))
+
+    assert select() == (0,)
+    monkeypatch.setattr(hypothesis_selection, "MAX_ENCODING_TERMS", 1)
+    assert select() is None
 
 
 @pytest.mark.parametrize("max_time", [1, 15, 600])

@@ -100,15 +100,29 @@ class ClauseSearch:
     # -- blocking CTIs
 
     def run(self) -> None:
-        """Add lemmas until every goal is inductive at this size or abandoned. Raises `BudgetExhausted`."""
-        while self.goals and (claim := self._first_non_inductive(self.claims)) is not None:
-            step = self.checker.last_cti()
-            clauses = self._blocking_clauses(step, claim)
-            if clauses:
-                self.lemmas += clauses
-                self._report_progress(step.action, claim)
-            else:
-                self._abandon(step, claim)
+        """Add lemmas until every goal is inductive at this size or abandoned. Raises `BudgetExhausted`.
+
+        A round blocks one CTI of a property, and then those of the new lemmas, until all lemmas are inductive again.
+        Only a finished round is progress: a search that diverges keeps adding lemmas that need further lemmas.
+        """
+        claim = self._open_claim()
+        while claim is not None:
+            with self.budget.round():
+                while True:
+                    # Freeing `step` before the next query would change z3's term ids, and so which lemmas are found.
+                    step = self.checker.last_cti()
+                    clauses = self._blocking_clauses(step, claim)
+                    if clauses:
+                        self.lemmas += clauses
+                        self._report_progress(step.action, claim)
+                    else:
+                        self._abandon(step, claim)
+                    claim = self._open_claim()
+                    if not isinstance(claim, tuple):
+                        break
+
+    def _open_claim(self) -> Claim | None:
+        return self._first_non_inductive(self.claims) if self.goals else None
 
     def _abandon(self, step: CtiStep, claim: Claim) -> None:
         """Drop a hypothesis whose CTI no clause can distinguish from a reachable state. If it is a lemma, treat the

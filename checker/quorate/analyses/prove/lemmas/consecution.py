@@ -38,7 +38,8 @@ class ConsecutionChecker:
     def __init__(self, compiled: CompiledVocabulary, properties: Sequence[Property], budget: WorkBudget) -> None:
         self.compiled, self.vocabulary, self.budget = compiled, compiled.vocabulary, budget
         self.context = new_z3_context()
-        self.encoding = ModelEncoding(compiled.build, properties)
+        with budget.encoding():
+            self.encoding = ModelEncoding(compiled.build, properties)
         self.action_names = [action.name for action in self.encoding.system.actions]
         self.states = before, after = self.encoding.pre_state, self.encoding.fresh_state("next")
         self._solver = z3.SolverFor("QF_FD", ctx=self.context)

@@ -15,13 +15,19 @@ from quorate.analyses.prove.lemmas.parameterized_support import SupportingLemmaF
 from quorate.analyses.prove.lemmas.samples import MAX_STATES
 from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary, load_lemmas
 from quorate.analyses.prove.lemmas.vocabulary_schedule import vocabulary_schedule
-from quorate.analyses.prove.lemmas.work_budget import BudgetExhausted, WorkBudget
+from quorate.analyses.prove.lemmas.work_budget import BudgetExhausted, SearchStalled, WorkBudget
 from quorate.analyses.prove.parameterized.parametric_model import protocol_settings
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.next_steps import MissingLemma
-from quorate.data.reasons.parameterized import InferenceFailure, LemmasTimedOut, NoLemmaBlocksCti, OnlyInstanceProved
+from quorate.data.reasons.parameterized import (
+    InferenceFailure,
+    LemmasStalled,
+    LemmasTimedOut,
+    NoLemmaBlocksCti,
+    OnlyInstanceProved,
+)
 from quorate.data.results import FoundLemma
 from quorate.host.deadline import DeadlineExceeded
 from quorate.language.properties.base import Property
@@ -60,11 +66,13 @@ class LemmaInference:
         self._latest: ClauseSearch | None = None
 
     def run(self) -> None:
-        """Search until all goals are proved, the vocabularies are exhausted, or the budget runs out."""
+        """Search until all goals are proved, the vocabularies are exhausted, or the budget ends the search."""
         try:
             self.fixed += tuple(self._essential_node_counts())
             self.free = [name for name in self.free if name not in self.fixed]
             self._try_vocabularies()
+        except SearchStalled:
+            self.failure = LemmasStalled()
         except (BudgetExhausted, DeadlineExceeded, KeyboardInterrupt):
             self.failure = LemmasTimedOut()
         except LoadError:
@@ -123,6 +131,9 @@ class LemmaInference:
 
     def _prove_parameterized(self, search: ClauseSearch) -> None:
         """Try a parameterized proof with the lemmas of `search`. If it proves more goals, store the lemmas it uses."""
+        if not search.goals:
+            self.failure = self._explain_failure(search, {})
+            return
         minimal = [search.lemmas.index(clause) for clause in search.minimize()]
         if not self.lemmas:
             # Even without a parameterized proof, these lemmas are valid at the sizes that were searched.

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import math
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 
-from quorate.host.deadline import Deadline
+from quorate.host.deadline import Deadline, WorkLimit, WorkLimitExceeded
 
 # Each rate is the amount of work that takes about one second on an idle machine.
 FINITE_RATE, QUANTIFIED_RATE = 3_000_000, 1_500_000
@@ -15,6 +19,8 @@ NATIVE_EVAL_RATE, PYTHON_EVAL_RATE = 60_000_000, 100_000
 """Atom evaluations per second, in compiled code and in Python."""
 COMPILE_RATE, ENCODE_RATE = 500, 2_000
 """Atoms compiled to machine code per second, and atoms encoded for z3 per second."""
+TERM_RATE = 50_000
+"""Terms of a model's fixed-size encoding built per second."""
 HYPOTHESIS_RATE = 4_000
 """Hypotheses passed to parameterized z3 queries per second."""
 STATE_RATE = 1_000_000
@@ -25,6 +31,10 @@ INSTANCE_RATE = 8
 
 class BudgetExhausted(Exception):  # noqa: N818 - an outcome, not an error
     """Raised when lemma search has used up its work budget."""
+
+
+class SearchStalled(BudgetExhausted):
+    """Raised when lemma search has used up the work that it may do without progress."""
 
 
 @dataclass
@@ -38,10 +48,34 @@ class LemmaSearchStats:
 
 
 class WorkBudget:
-    """A budget of work, in nominal seconds on an idle machine. The wall-clock `deadline` can end the search earlier."""
+    """A budget of work, in nominal seconds on an idle machine. The wall-clock `deadline` can end the search earlier.
 
-    def __init__(self, seconds: float, deadline: Deadline) -> None:
+    One round of the search may use at most `patience` of those seconds.
+    """
+
+    def __init__(self, seconds: float, deadline: Deadline, patience: float = math.inf) -> None:
         self.remaining, self.deadline, self.stats = seconds, deadline, LemmaSearchStats()
+        self.patience = patience
+        self._stalls_at = -math.inf
+
+    @contextmanager
+    def round(self) -> Iterator[None]:
+        """Make `spend` raise `SearchStalled` once the `with` block has used `patience` seconds."""
+        self._stalls_at = self.remaining - self.patience
+        try:
+            yield
+        finally:
+            self._stalls_at = -math.inf
+
+    @contextmanager
+    def encoding(self) -> Iterator[None]:
+        """End the search if encoding the model in the `with` block takes more work than a whole round may."""
+        seconds = min(self.remaining, self.patience)
+        try:
+            with WorkLimit(int(min(seconds * TERM_RATE, sys.maxsize)), self.deadline.interrupted).activate():
+                yield
+        except WorkLimitExceeded:
+            raise (SearchStalled if seconds < self.remaining else BudgetExhausted) from None
 
     def spend(self, steps: float, rate: float) -> None:
         """Charge `steps` at `rate` steps per second. Raises `BudgetExhausted`, or the error of an expired deadline."""
@@ -49,3 +83,5 @@ class WorkBudget:
         self.remaining -= steps / rate
         if self.remaining < 0:
             raise BudgetExhausted
+        if self.remaining < self._stalls_at:
+            raise SearchStalled

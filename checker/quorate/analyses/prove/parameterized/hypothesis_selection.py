@@ -4,19 +4,27 @@ can make z3 diverge on a parameterized query that it solves immediately without 
 from __future__ import annotations
 
 import functools
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from typing import TypeVar
 
 import z3
 
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
+from quorate.host.deadline import WorkLimit, WorkLimitExceeded
 from quorate.language.properties.base import Property
 from quorate.smt.contexts import new_z3_context
 from quorate.smt.encoding import ModelEncoding
-from quorate.smt.terms import and_, implies, not_, to_z3_bool
+from quorate.smt.statements import SymbolicStep, evaluate_property
+from quorate.smt.terms import and_, implies, not_, or_, to_z3_bool
+from quorate.smt.values import CannotEncode
 
+T = TypeVar("T")
 SELECTION_RLIMIT = 10_000_000
 """The z3 resource limit (`rlimit`) for one query."""
+MAX_ENCODING_TERMS = 400_000
+"""The terms for encoding the properties, or one action. The whole of `raft-full` takes 137,000."""
 
 
 class HypothesisSelector:
@@ -25,13 +33,13 @@ class HypothesisSelector:
     def __init__(self, build: ModelBuild, properties: Sequence[Property]) -> None:
         self.build, self.properties, self.rlimit_used = build, properties, 0
         self._cache: dict[tuple[int, int, tuple[int, ...]], tuple[int, ...] | None] = {}
+        self._steps: dict[int, SymbolicStep | None] = {}
+        self.refuted: set[tuple[int, int, tuple[int, ...]]] = set()
+        """The arguments of `select` with a counterexample to induction, which no parameterized proof can exclude."""
 
     @functools.cached_property
     def _encoding(self) -> ModelEncoding | None:
-        try:
-            return ModelEncoding(self.build, self.properties)
-        except LoadError:
-            return None
+        return _encode_briefly(lambda: ModelEncoding(self.build, self.properties, with_steps=False))
 
     def select(self, goal: int, action: int, hypotheses: tuple[int, ...]) -> tuple[int, ...] | None:
         """Return a minimal subset of `hypotheses` under which `action` preserves `goal`, or None if z3 finds no proof.
@@ -42,10 +50,16 @@ class HypothesisSelector:
         return self._cache[key]
 
     def _minimal_unsat_core(
-        self, encoding: ModelEncoding, goal: int, action: int, hypotheses: Sequence[int]
+        self, encoding: ModelEncoding, goal: int, action: int, hypotheses: tuple[int, ...]
     ) -> tuple[int, ...] | None:
-        before, step = encoding.pre_state, encoding.action_steps[action]
-        violated = not_(encoding.encode_property(goal, step.after, before.values))
+        before = encoding.pre_state
+        if action not in self._steps:
+            self._steps[action] = _encode_briefly(lambda: encoding.encode_step(action, before.values, f"a{action}.0."))
+        if (step := self._steps[action]) is None:
+            return None
+        system = encoding.system
+        holds, faults = evaluate_property(system, system.properties[goal], [step.after, before.values])
+        violated = not_(and_(holds, *(not_(fails) for _, fails in faults)))
         labeled = (implies(z3.Bool(str(number)), encoding.property_terms[number]) for number in hypotheses)
         # A fresh context makes z3's search independent of earlier queries.
         ctx = new_z3_context()
@@ -57,16 +71,30 @@ class HypothesisSelector:
             ).translate(ctx)
         )
 
-        def unsat_core(subset: Sequence[int]) -> list[int] | None:
-            if solver.check(*(z3.Bool(str(number), ctx) for number in subset)) != z3.unsat:
-                return None
+        def check(subset: Sequence[int]) -> z3.CheckSatResult:
+            return solver.check(*(z3.Bool(str(number), ctx) for number in subset))
+
+        def unsat_core(subset: Sequence[int]) -> list[int]:
             used = {int(str(label)) for label in solver.unsat_core()}
             return [number for number in subset if number in used or number == goal]
 
-        core = unsat_core(hypotheses)
-        for number in reversed(core or []):
-            if core is not None and number in core and number != goal:
-                smaller = unsat_core([other for other in core if other != number])
-                core = core if smaller is None else smaller
+        status = check(hypotheses)
+        if status == z3.sat:
+            # The goal may fail only by exceeding a capacity, which a parameterized proof does not have.
+            may_fail = to_z3_bool(or_(*(fails for _, fails in faults))).translate(ctx)
+            if z3.is_false(solver.model().eval(may_fail, model_completion=True)):
+                self.refuted.add((goal, action, hypotheses))
+        core = unsat_core(hypotheses) if status == z3.unsat else []
+        for number in reversed(core):
+            rest = [other for other in core if other != number]
+            if number in core and number != goal and check(rest) == z3.unsat:
+                core = unsat_core(rest)
         self.rlimit_used += solver.statistics().get_key_value("rlimit count")
-        return None if core is None else tuple(core)
+        return tuple(core) if status == z3.unsat else None
+
+
+def _encode_briefly(encode: Callable[[], T]) -> T | None:
+    """Return an encoding, or None if there is none within `MAX_ENCODING_TERMS`. Selection is only an aid to z3."""
+    with suppress(LoadError, CannotEncode, WorkLimitExceeded), WorkLimit(MAX_ENCODING_TERMS).activate():
+        return encode()
+    return None

@@ -159,6 +159,8 @@ class ParameterizedSolver(ModelFormulas):
             answer = self._refute_with_retries(claims, assumed, attempt, start, budget)
             if answer.status == "yes":
                 break
+            if (query.goal, query.action, query.hypotheses) in self.selector.refuted:
+                return dataclasses.replace(answer, why=PossibleCti())
         answer = self._retry_with_shifts(answer, claims, assumed, query, start)
         return self._retry_with_counts(answer, claims, assumed, query, start)
 
