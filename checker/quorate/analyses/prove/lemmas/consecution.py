@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
 from typing import Any, TypeAlias
 
 import z3
@@ -195,7 +196,10 @@ class CtiStep:
     def __init__(self, checker: ConsecutionChecker, solution: Any) -> None:
         self._checker, self._solution = checker, solution
         self.action = next(i for i, taken in enumerate(checker._taken) if z3.is_true(solution.eval(taken)))
-        self.before = checker.encoding.decode_state(checker.states[BEFORE].values, self)
+
+    @cached_property
+    def before(self) -> State:
+        return self._checker.encoding.decode_state(self._checker.states[BEFORE].values, self)
 
     @property
     def after(self) -> State:

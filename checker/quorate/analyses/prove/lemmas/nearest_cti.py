@@ -59,7 +59,11 @@ class NearestCtiFinder:
         arbitrary = self.checker.last_cti().before
         # A start at the initial state leads to a CTI with little history, which is easier to read.
         initial = next(iter(self.sample.build.model._interpreter.initial_states()))
-        ctis = [self._improve(claim, assumed, start) for start in (initial, self._nearest_reachable(arbitrary))]
+        ctis = []
+        for start in (initial, self._nearest_reachable(arbitrary), self._sampled_state(-1)):
+            ctis.append(self._improve(claim, assumed, start))
+            if len(ctis[-1].cells) <= 1:
+                break
         return min(ctis, key=lambda cti: len(cti.cells))
 
     def _improve(self, claim: Claim, assumed: Sequence[Claim], reachable: State) -> NearestCti:
@@ -81,10 +85,15 @@ class NearestCtiFinder:
             released += [pin for pin in pinned if pin.get_id() in core]
             pinned = [pin for pin in pinned if pin.get_id() not in core]
         step = checker.last_cti()
-        for pin in released:
-            if checker.has_cti(claim, assumed, switches=[*pinned, pin]):
-                pinned.append(pin)
+        # Most of the released pins are needless, so they are restored in groups, and a group that fails is halved.
+        groups = _halves(released)
+        while groups:
+            group = groups.pop(0)
+            if checker.has_cti(claim, assumed, switches=[*pinned, *group]):
+                pinned += group
                 step = checker.last_cti()
+            elif len(group) > 1:
+                groups[:0] = _halves(group)
         return step.action, step.before, step.after
 
     def _pin(self, position: int, cell: StateCell) -> Any:
@@ -98,11 +107,13 @@ class NearestCtiFinder:
         codec, states = self.sample.kernel.codec, self.sample.states
         different = states ^ np.array(codec.encode(state), dtype=np.uint64)
         distances = np.unpackbits(different.view(np.uint8), axis=1).sum(axis=1)
-        variables = self.sample.build.model._meta.variables
-        nearest = (
-            codec.decode(states[row].tolist(), variables) for row in np.argsort(distances, kind="stable")[:SHORTLIST]
-        )
+        nearest = map(self._sampled_state, np.argsort(distances, kind="stable")[:SHORTLIST])
         return min(nearest, key=lambda other: len(self._differences(state, other)))
+
+    def _sampled_state(self, row: int) -> State:
+        return self.sample.kernel.codec.decode(
+            self.sample.states[row].tolist(), self.sample.build.model._meta.variables
+        )
 
     def _differences(self, a: State, b: State) -> tuple[StateCell, ...]:
         pairs = zip(self._concrete_cells(a), self._concrete_cells(b), strict=True)
@@ -114,6 +125,11 @@ class NearestCtiFinder:
     def _cells(self, values: Sequence[Any]) -> list[StateCell]:
         variables = zip(self.checker.encoding.system.variables, values, strict=True)
         return [cell for (name, kind), value in variables for cell in _split(StateCell(name, (), kind, value))]
+
+
+def _halves(items: list[Any]) -> list[list[Any]]:
+    middle = len(items) // 2
+    return [half for half in (items[:middle], items[middle:]) if half]
 
 
 def _split(whole: StateCell) -> Iterator[StateCell]:
