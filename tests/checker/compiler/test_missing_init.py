@@ -131,3 +131,11 @@ def test_a_use_in_a_process_is_traced_to_the_declaration(write):
 def test_a_real_type_is_not_blamed(write, declaration, step):
     [error] = errors_in(write(declaration, step))
     assert error.code != "Q028"
+
+
+@pytest.mark.parametrize("command", ["check", "prove", "simulate"])
+def test_the_declaration_is_reported_before_an_init_method_fails_on_it(write, quorate, command):
+    """Regression: a proof ran the method first, and reported its TypeError."""
+    start = "v = Map(Worker, Bool())\n    @init\n    def start(self):\n        for w in self.Worker: self.v[w] = True"
+    outcome = quorate(command, write(start))
+    assert re.findall(r"error\[(Q\d+)\]", outcome.err) == ["Q028"]

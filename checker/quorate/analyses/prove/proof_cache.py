@@ -88,14 +88,15 @@ class ProofCache:
     def _instance_entry(self) -> CacheEntry:
         """Return the instance's entry, or none if the model does not compile or has too many initial states."""
         build, model = self.build, self.build.model
-        starts = list(itertools.islice(model._interpreter.initial_transitions(), MAX_KEY_INITIAL_STATES + 1))
-        if len(starts) > MAX_KEY_INITIAL_STATES:
-            return CacheEntry(None)
         try:
             # Compiling in this order keeps the site numbers the same on every run.
             system = build.system(self.properties)
             lemmas = build.system(usable_lemmas(model)).properties
         except LoadError:
+            return CacheEntry(None)
+        # `@init` runs only after compilation, whose errors explain a mistake better than a failure does.
+        starts = list(itertools.islice(model._interpreter.initial_transitions(), MAX_KEY_INITIAL_STATES + 1))
+        if len(starts) > MAX_KEY_INITIAL_STATES:
             return CacheEntry(None)
         uses = {
             prop.name: prop.used_names
