@@ -100,6 +100,50 @@ def test_classes_compile_and_count_like_records(load):
     assert result.levels == check(load(RECORDS, "twin")).levels
 
 
+TWO_KINDS = """
+@dataclass(frozen=True)
+class Ask:
+    number: Annotated[int, Int(0, 1)]
+
+class Tell(NamedTuple):
+    number: Annotated[int, Int(0, 1)]
+
+@dataclass(frozen=True)
+class Unused:
+    number: Annotated[int, Int(0, 1)]
+
+class M(Model):
+    network = Network(Ask, Tell)
+
+    @action(n=Int(0, 1))
+    def ask(self, n):
+        self.network.send(Ask(n))
+
+    @action(n=Int(0, 1))
+    def tell(self, n):
+        require(any(m.number == n for m in self.network.of(Ask)))
+        self.network.send(Tell(n))
+
+    @invariant
+    def answers_few(self):
+        return sum(1 for m in self.network.of(KIND)) < 2
+"""
+
+
+@pytest.mark.parametrize(("kind", "steps"), [("Ask", 2), ("Tell", 4), ("self.Tell", 4)])
+def test_a_class_selects_its_messages(load, kind, steps):
+    """Regression: `of` took only the model's attribute, and refused the class itself."""
+    result = check(load(TWO_KINDS.replace("KIND", kind)))
+    assert result.python_warnings == ()
+    assert len(result.trace.steps) == steps + 1
+
+
+def test_a_class_that_the_network_does_not_carry_is_an_error(load):
+    with pytest.raises(LoadError) as raised:
+        check(load(TWO_KINDS.replace("KIND", "Unused")))
+    assert [diagnostic.code for diagnostic in raised.value.diagnostics] == ["Q405"]
+
+
 @pytest.mark.slow
 def test_classes_keep_their_symmetry(load, monkeypatch):
     monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_STATES_TO_REDUCE", 1)
