@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager
-from functools import reduce
+from contextlib import contextmanager
+from functools import partial, reduce
 
+from quorate.codegen.llvm.bit_loops import each_nonzero_word, each_set_bit
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I1, I64, Value, bool_constant, i64
-from quorate.codegen.llvm.words import WordIndex, as_value, each_word, fold_words
+from quorate.codegen.llvm.words import WordIndex, each_word, fold_words
 from quorate.codegen.packing import access, ranking, sorted_collections
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import (
@@ -149,7 +150,7 @@ def _each_bitset_element(b: LLVMBuilder, ref: PackedRef, option: int | None, *, 
     masks = word_masks(first, count)
     low = min(masks)
     high = max(masks)
-    with b.for_range(low, high + 1) as word:
+    with each_nonzero_word(b, range(low, high + 1), partial(b.load_at, ref.address)) as word:
         mask = b.select(b.icmp_unsigned("==", word, i64(high)), i64(masks[high]), i64(-1))
         mask = b.select(b.icmp_unsigned("==", word, i64(low)), i64(masks[low]), mask)
         with each_set_bit(b, b.and_(b.load_at(ref.address, word), mask)) as index:
@@ -158,28 +159,6 @@ def _each_bitset_element(b: LLVMBuilder, ref: PackedRef, option: int | None, *, 
 
 def element_at_bit(b: LLVMBuilder, element: Type, index: Value, first: int, *, use_tables: bool = False) -> Value:
     return ranking.unrank(b, element, b.sub(index, i64(first)) if first else index, use_tables=use_tables)
-
-
-def bitset_word_loops(b: LLVMBuilder, kind: Type, value: Value) -> Iterator[AbstractContextManager[Value]]:
-    """Yield one loop per word of a bitset. Each loop visits the indices of that word's set bits."""
-    if is_narrow(kind):
-        yield each_set_bit(b, value)
-        return
-    for word in each_word(b, word_count(kind)):
-        first = word * WORD if isinstance(word, int) else b.mul(word, i64(WORD))
-        yield each_set_bit(b, b.load_at(value, word), first)
-
-
-@contextmanager
-def each_set_bit(b: LLVMBuilder, bits: Value, first: int | Value = 0) -> Iterator[Value]:
-    """Emit a loop over the set bits of a word, lowest first, yielding each bit's index plus `first`."""
-    remaining = b.variable(I64, bits)
-    with b.while_(lambda: b.icmp_unsigned("!=", remaining.get(), i64(0))):
-        current = remaining.get()
-        index = b.trailing_zeros(current)
-        remaining.set(b.and_(current, b.sub(current, i64(1))))
-        with b.region("next"):
-            yield index if first == 0 else b.add(index, as_value(first))
 
 
 @contextmanager

@@ -11,6 +11,7 @@ from quorate.codegen.coverage import CoveragePlan
 from quorate.codegen.coverage_codegen import CoverageRecorder
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal
 from quorate.codegen.llvm.module import I1, I64, BasicBlock, Value
+from quorate.codegen.llvm.words import is_unrolled
 from quorate.codegen.packing import access, ranking
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import StateLayout, is_narrow
@@ -76,6 +77,13 @@ class EmitContext:
     def emit_ref(self, node: ir.Expr) -> PackedRef:
         """Emit an expression and return a reference to its value in memory."""
         return self.dispatchers.reference(self, node)
+
+    def emit_members(self, node: ir.Expr) -> PackedRef:
+        """Return a reference to a collection, for reading only the bits of its elements. Unlike `emit_ref`, this does
+        not copy a set out of a wide state, so the set's last word may hold other variables too."""
+        if isinstance(node, ir.Variable) and not is_unrolled(self.layout.words):
+            return self.variable_ref(node.index, node.state)
+        return self.emit_ref(node)
 
     def emit_statements(self, body: tuple[ir.Statement, ...]) -> None:
         self.dispatchers.statements(self, body)

@@ -31,7 +31,7 @@ def each_value(ctx: EmitContext, domain: ir.Domain, *, unroll: bool = False) -> 
             with ctx.b.for_range(ctx.emit(start), ctx.emit(stop)) as number:
                 yield number
         case ir.Elements(_, container, option):
-            with ctx.each_element(ctx.emit_ref(container), option) as element:
+            with ctx.each_element(ctx.emit_members(container), option) as element:
                 yield element
 
 
@@ -45,7 +45,7 @@ def _each_candidate(ctx: EmitContext, loop: ir.Loop) -> Iterator[Value]:
             ir.Elements(UnionType() as union, container, None),
             ir.Operate(_, "eq", (ir.Operate(_, "tag", (ir.Local(_, slot),)), ir.Const(_, int(tag)))),
         ) if slot == loop.slot and container.type == SetType(union) and ctx.outermost_loop is None:
-            with ctx.each_element(ctx.emit_ref(container), tag) as message:
+            with ctx.each_element(ctx.emit_members(container), tag) as message:
                 yield access.wrap_message(ctx.b, union, union.options[tag], message)
         case _:
             with each_value(ctx, loop.domain) as value:

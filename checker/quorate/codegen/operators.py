@@ -27,7 +27,7 @@ def emit_operator(ctx: EmitContext, node: ir.Operate) -> Value:
         case "eq", (left, right):
             return sorted_collections.equal(ctx.b, left.type, ctx.emit(left), ctx.emit(right))
         case "contains", (container, item):
-            return collections.contains(ctx.b, ctx.emit_ref(container), ctx.emit(item))
+            return collections.contains(ctx.b, ctx.emit_members(container), ctx.emit(item))
         case "count", (container, item):
             return collections.count(ctx.b, ctx.emit_ref(container), ctx.emit(item))
         case "len", (container,):

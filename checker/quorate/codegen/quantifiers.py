@@ -97,7 +97,7 @@ def _hoist_conditions(ctx: EmitContext, node: ir.Fold) -> ir.Fold:
 
 def _load_masked_words(ctx: EmitContext, masked: MaskedQuantifier) -> list[Value]:
     """Load the words of a bitset that hold the elements over which a quantifier ranges."""
-    ref = ctx.emit_ref(masked.container)
+    ref = ctx.emit_members(masked.container)
     if is_narrow(ref.type):
         return [access.load_bits(ctx.b, ref.address, ref.shift, width(ref.type))]
     return [ctx.b.load_at(ref.address, word) for word in masked.decisive[0].mask.bits]

@@ -192,6 +192,36 @@ def test_every_mode_of_search_agrees_with_cpython(shape, tmp_path, monkeypatch):
             assert bool(result.symmetry.nodes) == (symmetry and shape is not Sets)
 
 
+class Sparse(Model):
+    """Message types that begin and end within a word. The last shares its word with `total`."""
+
+    size = Param(600, maximum=2048)
+    Low = Message(value=Int(0, size - 1))
+    High = Message(value=Int(0, size - 1))
+    network = Network(Low, High)
+    total = Int(0, 255, init=255)
+
+    @action(at_end=Bool())
+    def send(self, at_end):
+        self.network.send(self.Low(value=self.size - 1 if at_end else 0))
+
+    @receive(Low)
+    def mirror(self, m):
+        self.network.send(self.High(value=self.size - 1 - m.value))
+
+    @receive(High)
+    def add_up(self, m):
+        require(self.Low(value=m.value) in self.network)
+        self.total = sum(n.value + 1 for n in self.network if isinstance(n, self.High)) % 256
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [600, 2040])
+def test_loops_over_sparse_sets_visit_exactly_the_members(size):
+    assert state_layout(compile_model(Sparse(size=size)).variables).shared == {"network"}
+    assert check(Sparse(size=size), threads=1).levels == native_levels(Sparse(size=size))
+
+
 class ErasedDisks(Disks):
     @action(s=Disks.Server)
     def erase(self, s):

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from quorate.codegen import collections
+from quorate.codegen.llvm.bit_loops import each_nonzero_word, each_set_bit
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.lookup_tables import has_initializer, table_initializer
 from quorate.codegen.llvm.module import I64, Value, i64
@@ -12,6 +14,7 @@ from quorate.codegen.llvm.words import each_word
 from quorate.codegen.packing import access, ranking, sorted_collections
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import WORD, cell_layout, is_narrow, slot_type, width, word_count
+from quorate.codegen.set_masks import is_enumerable
 from quorate.host.digest import digest
 from quorate.language.types import BagType, MapType, NodeType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.search.symmetry.permutations import symmetric_node_types, transposed_ranks
@@ -20,13 +23,17 @@ MAX_DELTA_SWAPS = 24
 """A bitset that needs more delta swaps than this is permuted element by element."""
 MAX_UNROLLED_SWAPS = 64
 """A map in which more pairs of entries trade places is permuted in a loop."""
+MAX_TABLE_BITS = 10
+"""A compound value of at most this width is transposed by a table lookup, instead of by a branch for each part."""
 
 
 class TranspositionEmitter:
     """An emitter of code that swaps the nodes `first` and `first + 1` of one node type."""
 
-    def __init__(self, builder: LLVMBuilder, node: NodeType, first: int) -> None:
+    def __init__(self, builder: LLVMBuilder, node: NodeType, first: int, *, use_tables: bool = True) -> None:
+        """Pass `use_tables=False` in a table's initializer, which cannot rely on the tables of codes."""
         self.b = builder
+        self.use_tables = use_tables
         self.node = node
         self.first = first
 
@@ -37,6 +44,9 @@ class TranspositionEmitter:
         if self.node not in symmetric_node_types(kind):
             return
         match kind:
+            case OptionType() | MapType() | RecordType() if self.use_tables and _has_few_codes(kind):
+                code = access.load(b, lvalue)
+                access.store(b, lvalue, b.load_at(self._code_table(kind), code))
             case NodeType():
                 value = access.load(b, lvalue)
                 low = i64(self.first)
@@ -187,10 +197,13 @@ class TranspositionEmitter:
         b = self.b
         table = self._rank_table(kind.element)
         result = access.allocate_zeroed(self.b, kind)
-        for iteration in collections.bitset_word_loops(b, kind, access.load(b, lvalue)):
-            with iteration as rank:
-                address, bit = collections.locate_bit(b, result, b.load_at(table, rank))
-                b.store(b.or_(b.load(address), b.shl(i64(1), bit)), address)
+        load_word = partial(b.load_at, access.spill(b, kind, access.load(b, lvalue)).address)
+        with (
+            each_nonzero_word(b, range(word_count(kind)), load_word) as word,
+            each_set_bit(b, load_word(word), b.mul(word, i64(WORD))) as rank,
+        ):
+            address, bit = collections.locate_bit(b, result, b.load_at(table, rank))
+            b.store(b.or_(b.load(address), b.shl(i64(1), bit)), address)
         access.store(b, lvalue, access.load(b, result))
 
     def _rank_table(self, kind: Type) -> Value:
@@ -200,7 +213,23 @@ class TranspositionEmitter:
         table = module.global_array(name, kind.cardinality)
         if not has_initializer(module, name):
             with table_initializer(module, name, attribute="optnone") as b, b.for_range(0, kind.cardinality) as rank:
-                emitter = TranspositionEmitter(b, self.node, self.first)
+                emitter = TranspositionEmitter(b, self.node, self.first, use_tables=False)
                 image = emitter._transpose_value(kind, ranking.unrank(b, kind, rank))
                 b.store_at(table, rank, ranking.rank(b, kind, image))
         return table
+
+    def _code_table(self, kind: Type) -> Value:
+        """Return a table, filled at load time, that maps the code of each value of a type to its transposed code."""
+        module = self.b.module
+        name = f"images_{self.first}_{digest(f'{self.node!r}{kind!r}')[:16]}"
+        table = module.global_array(name, 1 << width(kind))
+        if not has_initializer(module, name):
+            with table_initializer(module, name, attribute="optnone") as b, b.for_range(0, kind.cardinality) as rank:
+                value = ranking.unrank(b, kind, rank)
+                emitter = TranspositionEmitter(b, self.node, self.first, use_tables=False)
+                b.store_at(table, value, emitter._transpose_value(kind, value))
+        return table
+
+
+def _has_few_codes(kind: Type) -> bool:
+    return is_enumerable(kind) and width(kind) <= MAX_TABLE_BITS
