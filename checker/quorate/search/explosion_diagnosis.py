@@ -6,10 +6,11 @@ truncated, or a network that retains unread messages.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 
 from quorate.codegen.kernel import Kernel
-from quorate.codegen.packing.layout import WORD, occupied_bits
+from quorate.codegen.packing.buffers import join_words
+from quorate.codegen.packing.layout import occupied_bits
 from quorate.data.results import Growth
 from quorate.language.model import Model
 from quorate.language.transform.generated_steps import step_label, variable_label
@@ -64,12 +65,8 @@ def unchanged_variables(search: ExploredSpace) -> tuple[str, ...]:
 
 
 def constant_variables(kernel: Kernel, varying_bits: Sequence[int]) -> tuple[str, ...]:
-    bits = _words_to_int(varying_bits)
+    bits = join_words(varying_bits)
     return tuple(name for name, shift, mask in _fields(kernel) if not bits >> shift & mask)
-
-
-def _words_to_int(words: Iterable[int]) -> int:
-    return sum(word << position * WORD for position, word in enumerate(words))
 
 
 def _fields(kernel: Kernel) -> list[tuple[str, int, int]]:
@@ -83,4 +80,6 @@ def _count_distinct_values(search: ExploredSpace, sample: list[int]) -> list[tup
 
 
 def _sample_as_ints(search: ExploredSpace, level: int) -> list[int]:
-    return [_words_to_int(state) for state in search.sample_level(level, STATES_PER_SAMPLE)] if search.levels else []
+    # Test the depth first, because `levels` canonicalizes the whole queue.
+    has_states = search.stats.depth or search.levels
+    return list(map(join_words, search.sample_level(level, STATES_PER_SAMPLE))) if has_states else []
