@@ -1,7 +1,7 @@
-"""A visited set for wide states, which stores only the bytes that vary.
+"""A visited set for wide states, which stores only the bits that vary.
 
-A set takes one bit per possible element, and most elements of a set of messages never occur. A *row* has the bytes in
-which any state so far differs from the first state, and some spare bytes for those that vary later. Equal states have
+A set takes one bit per possible element, and most elements of a set of messages never occur. A *row* has the bits in
+which any state so far differs from the first state, and some spare bits for those that vary later. Equal states have
 equal rows and different states have different rows, so a set of rows gives the same IDs as a set of states.
 """
 
@@ -16,13 +16,15 @@ from pathlib import Path
 
 from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
+from quorate.codegen.llvm.words import ALL_BITS
 from quorate.codegen.packing.buffers import buffer_capacity
+from quorate.codegen.packing.layout import WORD
 from quorate.host.memory import zeroed_array
-from quorate.search.compact_set_codegen import emit_row_conversions
+from quorate.search.compact_set_codegen import emit_row_conversions, move_table
 from quorate.search.visited_set import VisitedSet, compile_visited_set
 
-SPARE_FRACTION = 0.2
-"""The spare bytes of a new row, relative to the bytes that vary."""
+SPARE_FRACTION = 0.3
+"""The spare bits of a new row, relative to the bits that vary."""
 MAX_SHRINKAGE = 16
 """The largest ratio of a state's width to a row's. It limits how often the rows are widened, which compiles code."""
 CHUNK_STATES = 1024
@@ -31,13 +33,13 @@ CHUNK_STATES = 1024
 
 def row_words(words: int, columns: Sequence[int]) -> int:
     """Return the width of new rows with these columns, for states of `words` words."""
-    wanted = math.ceil(len(columns) * (1 + SPARE_FRACTION) / 8)
+    wanted = math.ceil(len(columns) * (1 + SPARE_FRACTION) / WORD)
     return min(words, max(wanted, math.ceil(words / MAX_SHRINKAGE)))
 
 
-def nonzero_bytes(bits: Iterable[int]) -> list[int]:
-    """Return the positions in memory of the bytes that a mask of state words touches."""
-    return [position for position, byte in enumerate(array("Q", bits).tobytes()) if byte]
+def bit_positions(mask: Iterable[int]) -> list[int]:
+    """Return the numbers of the bits that are set in a mask of state words."""
+    return [WORD * i + bit for i, word in enumerate(mask) for bit in range(word.bit_length()) if word >> bit & 1]
 
 
 @functools.cache
@@ -45,8 +47,25 @@ def _compile_conversions(words: int, width: int, cache_dir: Path | None) -> Comp
     return compile_module(ModuleSource(emit_row_conversions, words, width), cache_dir)
 
 
+class Footprint:
+    """Some bits of a state, and a range of `words` that has them all."""
+
+    def __init__(self, masks: dict[int, int]) -> None:
+        """`masks` has the bits of each word."""
+        self._masks = masks
+        self.words = range(min(masks, default=0), max(masks, default=-1) + 1)
+
+    def row_mask(self, columns: Sequence[int], width: int) -> array[int]:
+        """Return the row of `width` words in which the columns that hold these bits are set."""
+        mask = array("Q", [0] * width)
+        for column, position in enumerate(columns):
+            word, bit = divmod(position, WORD)
+            mask[column // WORD] |= (self._masks.get(word, 0) >> bit & 1) << column % WORD
+        return mask
+
+
 class RowFormat:
-    """The bytes of a state that the rows of a `table` hold, as their difference from the state `base`.
+    """The bits of a state that the rows of a `table` hold, as their difference from the state `base`.
 
     A format never changes, so any thread may use it. A later format of the same table only has more `columns`. They
     are zero in the rows of this format, which therefore stay valid.
@@ -57,28 +76,48 @@ class RowFormat:
         self.base = base
         self.columns = columns
         code = _compile_conversions(len(base), table.words, cache_dir)
-        arguments = [ADDRESS, ADDRESS, ctypes.c_int64, ADDRESS, ADDRESS]
-        self._shrink = code.function("shrink", ctypes.c_int64, [*arguments, ADDRESS])
-        self._restore = code.function("restore", None, arguments)
-        state_bytes = 8 * len(base)
-        unused = [state_bytes] * (8 * table.words - len(columns))
-        constant = bytearray(b"\xff" * state_bytes)
-        for position in columns:
-            constant[position] = 0
-        self._arrays = array("Q", base), array("I", columns + unused), array("Q", bytes(constant))
-        self._base, self._columns, self._constant = (items.buffer_info()[0] for items in self._arrays)
+        arguments = [ADDRESS, ctypes.c_int64, *[ADDRESS] * 4]
+        self._shrink = code.function("shrink", ctypes.c_int64, arguments)
+        self._restore = code.function("restore", ctypes.c_int64, [*arguments, ctypes.c_int64, ctypes.c_int64])
+        to_row = move_table({position: column for column, position in enumerate(columns)}, len(base))
+        to_state = move_table(dict(enumerate(columns)), table.words)
+        self._arrays = array("Q", base), array("Q", [0] * table.words), to_row, to_state
+        self._base, self._base_row, self._to_row, self._to_state = (items.buffer_info()[0] for items in self._arrays)
+        self._masks: dict[Footprint | None, array[int]] = {None: array("Q", [ALL_BITS] * table.words)}
+        """The columns to restore for each footprint, as a row."""
 
     def shrink(self, states: int, count: int) -> bool:
         """Replace the states at an address with their rows. If one varies outside the columns, return False and leave
         the states as they were."""
-        converted: int = self._shrink(states, states, count, self._base, self._columns, self._constant)
+        # Every state has the origin 0, which selects the base state as its reference.
+        origins = (ctypes.c_uint64 * count)()
+        return self._shrink_from(states, count, ctypes.addressof(origins), self._base, self._base_row)
+
+    def shrink_successors(self, states: int, count: int, origins: int, parents: int) -> bool:
+        """Shrink the successors of states in the table, which is faster. `parents` is the address of an array that
+        has those states at their IDs."""
+        return self._shrink_from(states, count, origins, parents, self.table.states_address)
+
+    def _shrink_from(self, states: int, count: int, origins: int, references: int, reference_rows: int) -> bool:
+        converted: int = self._shrink(states, count, self._to_row, origins, references, reference_rows)
         if converted < count:
             self.restore(states, converted, states)
         return converted == count
 
-    def restore(self, rows: int, count: int, states: int) -> None:
-        """Write the states of `count` rows to an address, which may be the address of the rows."""
-        self._restore(states, rows, count, self._base, self._columns)
+    def restore(self, rows: int, count: int, states: int, footprint: Footprint | None = None) -> None:
+        """Write the states of `count` rows to an address, which may be the address of the rows. With a `footprint`,
+        the other bits of the states are undefined."""
+        if footprint is not None and footprint not in self._masks:
+            self._masks.setdefault(footprint, footprint.row_mask(self.columns, self.table.words))
+        words = range(len(self.base)) if footprint is None else footprint.words
+        mask = self._masks[footprint].buffer_info()[0]
+        converted = self._restore(states, count, self._to_state, rows, self._base, mask, words.start, words.stop)
+        assert converted == count
+
+    def state_of(self, row: Sequence[int]) -> tuple[int, ...]:
+        words = (ctypes.c_uint64 * len(self.base))(*row)
+        self.restore(ctypes.addressof(words), 1, ctypes.addressof(words))
+        return tuple(words[:])
 
 
 class StateBuffer:
@@ -102,7 +141,7 @@ class CompactSet:
     rows of the current `format`. There is no array of states, so `read` restores them."""
 
     def __init__(self, source: VisitedSet, columns: list[int], cache_dir: Path | None, max_states: int | None) -> None:
-        """Copy a set whose states vary in the bytes `columns`."""
+        """Copy a set whose states vary in the bits `columns`."""
         self.words = source.words
         self._cache_dir = cache_dir
         self._max_states = max_states
@@ -137,12 +176,12 @@ class CompactSet:
 
     # -- reading states
 
-    def read(self, first: int, end: int, buffer: StateBuffer) -> int:
+    def read(self, first: int, end: int, buffer: StateBuffer, footprint: Footprint | None = None) -> int:
         """Restore the states `first` .. `end` - 1 into a buffer, and return their address. Any thread may call this."""
         address = buffer.reserve(end - first)
         # The local reference keeps the table alive, even if the rows are widened meanwhile.
         current = self.format
-        current.restore(current.table.address(first), end - first, address)
+        current.restore(current.table.address(first), end - first, address, footprint)
         return address
 
     def read_chunks(self, first: int, end: int) -> Iterator[tuple[int, int]]:
@@ -153,9 +192,7 @@ class CompactSet:
             yield self.read(begin, stop, buffer), stop - begin
 
     def state(self, state_id: int) -> tuple[int, ...]:
-        words = (ctypes.c_uint64 * self.words)(*self.format.table.state(state_id))
-        self.format.restore(ctypes.addressof(words), 1, ctypes.addressof(words))
-        return tuple(words)
+        return self.format.state_of(self.format.table.state(state_id))
 
     def find(self, state: Sequence[int]) -> int:
         words = (ctypes.c_uint64 * self.words)(*state)
@@ -164,11 +201,8 @@ class CompactSet:
         return self.format.table.find(words[: self.format.table.words])
 
     def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
-        row = array("Q", self.format.table.varying_bits(limit)).tobytes()
-        bits = bytearray(8 * self.words)
-        for position, byte in zip(self.format.columns, row, strict=False):
-            bits[position] = byte
-        return tuple(array("Q", bytes(bits)))
+        flipped = self.format.state_of(self.format.table.varying_bits(limit))
+        return tuple(word ^ base for word, base in zip(flipped, self.format.base, strict=True))
 
     # -- changing the format
 
@@ -177,10 +211,10 @@ class CompactSet:
         first = (ctypes.c_uint64 * self.words).from_address(states)
         among_states = self._varying_bits_at(states, count)
         varying = (word ^ base | bits for word, base, bits in zip(first, self.format.base, among_states, strict=True))
-        return list(dict.fromkeys((*self.format.columns, *nonzero_bytes(varying))))
+        return list(dict.fromkeys((*self.format.columns, *bit_positions(varying))))
 
     def has_room_for(self, columns: Sequence[int]) -> bool:
-        return len(columns) <= 8 * self.format.table.words
+        return len(columns) <= WORD * self.format.table.words
 
     def extend(self, columns: list[int]) -> None:
         """Adopt the result of `columns_for`. Without room for the columns, copy all rows into a wider table."""
@@ -208,7 +242,8 @@ class CompactSet:
         # Under a limit on address space, the old table leaves little room. Narrower rows must not lower the capacity.
         if table.capacity < (tree.capacity if width < tree.words else tree.count):
             raise MemoryError("no address space is left for a copy of the states")
-        row_format = RowFormat(table, base, columns, self._cache_dir)
+        # Sorted columns form the longest runs.
+        row_format = RowFormat(table, base, sorted(columns), self._cache_dir)
         for address, count in chunks:
             fits = row_format.shrink(address, count)
             assert fits

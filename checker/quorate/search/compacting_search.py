@@ -8,10 +8,11 @@ from typing import TYPE_CHECKING, cast
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import Job
 from quorate.codegen.packing.buffers import buffer_capacity
+from quorate.codegen.packing.footprint import bits_read
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.search.batches import Batches, ExpanderThread, SuccessorBatch
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.compact_set import CompactSet, RowFormat, StateBuffer, nonzero_bytes, row_words
+from quorate.search.compact_set import CompactSet, Footprint, RowFormat, StateBuffer, bit_positions, row_words
 from quorate.search.limits import StopAtLimit
 from quorate.search.recent_state_cache import RecentStateCache
 from quorate.search.visited_set import VisitedSet, estimate_memory
@@ -26,10 +27,12 @@ SCAN_STATES = 1 << 16
 
 
 class _Window:
-    """A `StateSource` with the states of a `CompactSet` that were loaded last, at their usual IDs."""
+    """A `StateSource` with the states of a `CompactSet` that were loaded last, at their usual IDs. With a
+    `footprint`, their other bits are undefined."""
 
-    def __init__(self, store: CompactSet) -> None:
+    def __init__(self, store: CompactSet, footprint: Footprint | None = None) -> None:
         self._store = store
+        self._footprint = footprint
         self._buffer = StateBuffer(store.words)
         self.filter_duplicates = store.filter_duplicates
         self._loaded = range(0)
@@ -42,7 +45,8 @@ class _Window:
 
     def load(self, first: int, end: int) -> None:
         if range(first, end) != self._loaded:
-            self.states_address = self._store.read(first, end, self._buffer) - 8 * self._store.words * first
+            address = self._store.read(first, end, self._buffer, self._footprint)
+            self.states_address = address - 8 * self._store.words * first
             self._loaded = range(first, end)
 
     def address(self, state_id: int) -> int:
@@ -88,7 +92,8 @@ class _CompactThread(ExpanderThread):
         batch.counters = self.counters.snapshot()
         current = self._compact.format
         # Only the search thread may add columns, so a batch that needs more reaches it as states.
-        batch.format = current if current.shrink(buffer, batch.count) else None
+        fits = current.shrink_successors(buffer, batch.count, origins, self._window.states_address)
+        batch.format = current if fits else None
         if batch.format is not None:
             if batch.stride not in self._recent_rows:
                 self._recent_rows = {batch.stride: RecentStateCache(batch.stride)}
@@ -118,7 +123,7 @@ class CompactingSearch(BreadthFirstSearch):
     def _try_compaction(self) -> None:
         """Replace the visited set if that at least halves it, and both sets fit in memory meanwhile."""
         wide = self.store
-        columns = nonzero_bytes(wide.varying_bits())
+        columns = bit_positions(wide.varying_bits())
         width = row_words(wide.words, columns)
         if 2 * width > wide.words or not self._has_memory_for_copy(width):
             return
@@ -129,7 +134,10 @@ class CompactingSearch(BreadthFirstSearch):
             return
         self._compact, self.store = compact, cast("VisitedSet", compact)
         wide.close()
-        self._new_states = _Window(compact)
+        # Properties are only ever closed, so no later scan reads other bits.
+        system = self.kernel.system
+        properties = tuple(system.properties[index] for index in self.open_properties)
+        self._new_states = _Window(compact, Footprint(bits_read(properties, system, self.kernel.layout)))
         # The threads may have run ahead into this level. The new ones start it again, from the consumed counters.
         counters = self.expander.total_counters()
         self.expander = self._new_expander()

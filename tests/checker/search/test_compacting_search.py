@@ -1,13 +1,32 @@
-"""A search that stores only the varying bytes of its states has the results of one that stores whole states."""
+"""A search that stores only the varying bits of its states has the results of one that stores whole states."""
 
+import ctypes
 import itertools
+import random
 import weakref
 from dataclasses import replace
 from enum import Enum
 
 import pytest
 
-from quorate import Int, Map, Model, Node, Param, Set, action, check, invariant, require, step_invariant
+from quorate import (
+    Int,
+    Map,
+    Message,
+    Model,
+    Network,
+    Node,
+    Param,
+    Set,
+    action,
+    check,
+    invariant,
+    reachable,
+    receive,
+    require,
+    step_invariant,
+)
+from quorate.codegen.packing.buffers import split_words
 from quorate.data.results import Seconds
 from quorate.search import batches, compact_set, compacting_search, expander, exploration, visited_set
 from quorate.search.symmetry import reduction
@@ -16,10 +35,12 @@ pytestmark = pytest.mark.never_sampled
 
 
 Failure = Enum("Failure", "NEVER IN_STEP IN_STATE BETWEEN_STATES")
+RUN = 20
+"""The number of marks that one step adds."""
 
 
 class Marks(Model):
-    """Each level sets bits in bytes that no earlier level touches, so the rows are extended and widened repeatedly."""
+    """Each level sets bits that no earlier level touches, so the rows are extended and widened repeatedly."""
 
     fails = Param(Failure.NEVER)
     Peer = Node(3)
@@ -29,18 +50,19 @@ class Marks(Model):
     @action(p=Peer, choice=Int(0, 1))
     def mark(self, p, choice):
         require(self.level < 5)
-        self.marks[p].add(200 * self.level + 64 * choice + self.level)
+        for offset in range(RUN):
+            self.marks[p].add(200 * self.level + 64 * choice + offset)
         self.level += 1
         if self.fails == Failure.IN_STEP:
-            assert len(self.marks[p]) < 4
+            assert len(self.marks[p]) < 4 * RUN
 
     @invariant
     def few(self):
-        return self.fails != Failure.IN_STATE or all(len(marks) < 4 for marks in self.marks.values())
+        return self.fails != Failure.IN_STATE or all(len(marks) < 4 * RUN for marks in self.marks.values())
 
     @step_invariant
     def stays_small(self, after):
-        return self.fails != Failure.BETWEEN_STATES or all(len(marks) < 4 for marks in after.marks.values())
+        return self.fails != Failure.BETWEEN_STATES or all(len(marks) < 4 * RUN for marks in after.marks.values())
 
 
 @pytest.fixture
@@ -91,6 +113,81 @@ def test_results_equal_those_of_whole_states(fails, options, widths, monkeypatch
     whole = check(Marks(fails=fails), threads=1, with_digest=True, **options)
     assert (whole.trace is None) == (fails == Failure.NEVER)
     assert list(map(comparable, results)) == [comparable(whole)] * 2
+
+
+class Echoes(Model):
+    """Each property reads another part of the state, and the network shares its last word with the counter."""
+
+    Ping = Message(value=Int(0, 699))
+    Pong = Message(value=Int(0, 699))
+    network = Network(Ping, Pong)
+    history = Set(Int(0, 1023), init={5})
+    sent = Int(0, 4, init=0)
+
+    @action(choice=Int(0, 2))
+    def ping(self, choice):
+        require(self.sent < 4)
+        self.network.send(self.Ping(value=699 - 3 * self.sent - choice))
+        self.history.add(300 * choice)
+        self.sent += 1
+
+    @receive(Ping)
+    def answer(self, m):
+        self.network.send(self.Pong(value=m.value))
+
+    @reachable
+    def all_sent(self):
+        return self.sent == 4
+
+    @reachable
+    def last_answered(self):
+        return self.Pong(value=688) in self.network
+
+    @reachable
+    def three_answered(self):
+        return sum(1 for m in self.network if isinstance(m, self.Pong)) == 3
+
+    @reachable
+    def history_full(self):
+        return self.history == {0, 5, 300, 600}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "steps", [{"all_sent": 4}, {"three_answered": 6}, {"last_answered": 5}, {"history_full": 3, "last_answered": 5}]
+)
+def test_a_property_sees_every_bit_that_it_reads(steps, widths):
+    """Only those bits are restored. A shortest witness needs one step per ping and one per answer."""
+    result = check(Echoes, properties=list(steps), threads=1)
+    assert widths
+    assert {name: len(result.properties[name].witness) - 1 for name in steps} == steps
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_sorted", [False, True])
+@pytest.mark.parametrize(("words", "width"), [(17, 1), (17, 17), (130, 9)])
+def test_conversions_in_place_keep_the_states_and_their_neighbors(words, width, is_sorted):
+    """Sorted columns form runs, up to whole words if the rows are as wide as the states."""
+    generator = random.Random(words + width)
+    base = generator.getrandbits(64 * words)
+    outside, *columns = generator.sample(range(64 * words), 64 * width)
+    if is_sorted:
+        columns.sort()
+    sizes = [len(columns), *(generator.randrange(40) for _ in range(19))]
+    states = [base ^ sum(1 << bit for bit in generator.sample(columns, size)) for size in sizes]
+    states.append(base ^ 1 << outside)
+    contents = [word for state in states for word in split_words(state, words)]
+    buffer = (ctypes.c_uint64 * len(contents))(*contents)
+    address = ctypes.addressof(buffer)
+    with visited_set.VisitedSet(visited_set.compile_visited_set(width, None), width) as table:
+        row_format = compact_set.RowFormat(table, split_words(base, words), columns, None)
+        assert not row_format.shrink(address, 21)
+        assert buffer[:] == contents
+        assert row_format.shrink(address, 20)
+        rows = [sum(((state ^ base) >> bit & 1) << column for column, bit in enumerate(columns)) for state in states]
+        assert buffer[: 20 * width] == [word for row in rows[:20] for word in split_words(row, width)]
+        row_format.restore(address, 20, address)
+        assert buffer[:] == contents
 
 
 @pytest.mark.slow
