@@ -15,7 +15,7 @@ from quorate.codegen.packing import access, ranking, sorted_collections
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import WORD, cell_layout, is_narrow, slot_type, width, word_count
 from quorate.codegen.set_masks import is_enumerable
-from quorate.host.digest import digest
+from quorate.host.question import question_digest
 from quorate.language.types import BagType, MapType, NodeType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.search.symmetry.permutations import symmetric_node_types, transposed_ranks
 
@@ -209,7 +209,7 @@ class TranspositionEmitter:
     def _rank_table(self, kind: Type) -> Value:
         """Return a table, filled at load time, that maps the rank of each value of a type to its transposed rank."""
         module = self.b.module
-        name = f"ranks_{self.first}_{digest(f'{self.node!r}{kind!r}')[:16]}"
+        name = self._table_name("ranks", kind)
         table = module.global_array(name, kind.cardinality)
         if not has_initializer(module, name):
             with table_initializer(module, name, attribute="optnone") as b, b.for_range(0, kind.cardinality) as rank:
@@ -221,7 +221,7 @@ class TranspositionEmitter:
     def _code_table(self, kind: Type) -> Value:
         """Return a table, filled at load time, that maps the code of each value of a type to its transposed code."""
         module = self.b.module
-        name = f"images_{self.first}_{digest(f'{self.node!r}{kind!r}')[:16]}"
+        name = self._table_name("images", kind)
         table = module.global_array(name, 1 << width(kind))
         if not has_initializer(module, name):
             with table_initializer(module, name, attribute="optnone") as b, b.for_range(0, kind.cardinality) as rank:
@@ -229,6 +229,10 @@ class TranspositionEmitter:
                 emitter = TranspositionEmitter(b, self.node, self.first, use_tables=False)
                 b.store_at(table, value, emitter._transpose_value(kind, value))
         return table
+
+    def _table_name(self, prefix: str, kind: Type) -> str:
+        # Distinct node types may have the same `repr`.
+        return f"{prefix}_{self.first}_{question_digest(self.node, kind)[:16]}"
 
 
 def _has_few_codes(kind: Type) -> bool:
