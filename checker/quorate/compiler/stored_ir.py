@@ -175,7 +175,8 @@ def _restore(shared: SharedScope, unpickler: _PartUnpickler) -> LoweredPart:
         # Nothing else refers to these nodes yet, so they can still change.
         for node in unpickler.load():
             vars(node).update(mapped_sites(node, offset.__add__))
-    part_digest.remember(stored.part.node, code._replace(sites=tuple(map(offset.__add__, code.sites))))
+    if code is not None:
+        part_digest.remember(stored.part.node, code._replace(sites=tuple(map(offset.__add__, code.sites))))
     shared.sites += stored.sites
     shared.verified_history |= stored.verified_history
     return stored.part
@@ -196,10 +197,10 @@ class _PartPickler(pickle.Pickler):
     def serialize(self, stored: _StoredPart) -> bytes:
         """Return the pickles of a part with its digest, and of its nodes that have site numbers. Raises
         UndescribableError."""
-        code = part_digest(stored.part.node)
+        code = None if stored.part.node is None else part_digest(stored.part.node)
         self.dump((stored, code))
         own_sites = range(stored.first_site, stored.first_site + len(stored.sites))
-        if any(site not in own_sites for site in code.sites):
+        if code is not None and any(site not in own_sites for site in code.sites):
             raise UndescribableError("a part refers to a site of another")
         self.dump(self._nodes_with_sites)
         return self._output.getvalue()

@@ -259,6 +259,41 @@ def test_an_error_is_reported_in_every_run():
             new_run().system()
 
 
+BAD_HISTORY = {
+    "an edited update": ("self.seen = me.term", "self.seen = me.mode"),
+    "an edited history variable": ("History(Int(0, 3, init=0))", "History(Bool(init=False))"),
+    "an override with an ordinary effect": (
+        "pass  # no override",
+        "def record(self, term):\n        self.rounds = 0",
+    ),
+}
+
+
+def write_recording_model(update="self.seen = term"):
+    text = MODEL.replace("self.seen = me.term", "self.seen = me.term\n        self.record(me.term)")
+    helper = f"def record(self, term):\n        {update}\n\n    "
+    Path("edited.py").write_text(text.replace("def is_idle", f"{helper}def is_idle"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("edit", BAD_HISTORY)
+def test_history_updates_are_verified_again_after_an_edit(edit):
+    write_recording_model()
+    new_run().system()
+    Path("edited.py").write_text(Path("edited.py").read_text().replace(*BAD_HISTORY[edit]))
+    for _ in range(2):
+        with pytest.raises(LoadError):
+            new_run().system()
+
+
+@pytest.mark.slow
+def test_history_updates_are_verified_for_each_parameter_value():
+    write_recording_model("if self.records:\n            self.seen = Mode.IDLE\n\n    records = Param(False)")
+    new_run().system()
+    with pytest.raises(LoadError):
+        new_run(records=True).system()
+
+
 SMALL = """
 from dataclasses import dataclass
 from quorate import *

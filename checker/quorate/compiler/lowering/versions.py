@@ -39,7 +39,8 @@ class _Operand(NamedTuple):
 def hoist_new_versions(ctx: LoweringContext, node: ast.stmt) -> tuple[list[ir.Statement], ast.stmt]:
     """Hoist the `new()` calls out of a statement, and return the allocations and the rewritten statement."""
     prelude: list[ir.Statement] = []
-    if isinstance(node, SIMPLE_STATEMENTS) and any(map(partial(_new_version_type, ctx), ast.walk(node))):
+    may_allocate = ctx.shared.has_versions and isinstance(node, SIMPLE_STATEMENTS)
+    if may_allocate and any(map(partial(_new_version_type, ctx), ast.walk(node))):
         node = copy.deepcopy(node)
         _replace_new_calls(ctx, node, [], prelude)
     return prelude, node
