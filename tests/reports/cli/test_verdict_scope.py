@@ -339,3 +339,11 @@ def test_a_suggested_assumption_can_be_pasted_into_a_subclass(quorate):
     finding = json.loads(quorate("prove", write(source) + ":Derived", "--format", "json").out)["false_elsewhere"]
     outcome = quorate("prove", write(f"{source}    valid_values = {finding['assumption']}\n") + ":Derived")
     assert "proved for any lease, any drift and any wait, if" in flat(outcome)
+
+
+def test_a_constant_is_traced_through_a_module_that_was_loaded_after_another_model():
+    for module, size in (("first_sizes", 2), ("second_sizes", 3)):
+        Path(f"{module}.py").write_text(f"BASE = {size}\nTOP = BASE + 1\n")
+        source = f"from {module} import TOP\nclass M(Model):\n    x = Int(0, TOP, init=0)\n"
+        limits = fixed_limits(find_model(write(source, f"uses_{module}.py"))())
+        assert {f"BASE={size}", f"TOP={size + 1}"} <= set(map(format_limit, limits))

@@ -143,7 +143,12 @@ _CONSTANTS: WeakKeyDictionary[type, ModelConstants] = WeakKeyDictionary()
 
 def model_constants(model: Any) -> ModelConstants:
     if model not in _CONSTANTS:
-        reads = _ConstantReads(model)
+        try:
+            reads = _ConstantReads(model)
+        finally:
+            # Modules are loaded and reloaded between two models.
+            _modules_by_name.cache_clear()
+            _class_namespace.cache_clear()
         values = [(name, value if isinstance(value, int) else _as_text(value)) for name, value in reads.constants()]
         shared = {name: reads.shared_constant(declared) for name, declared in model._declarations(Node).items()}
         _CONSTANTS[model] = ModelConstants(values, shared)
@@ -223,16 +228,26 @@ def _imported_module(node: ast.ImportFrom, namespace: _Namespace) -> ModuleType 
         parts = (*importer.parts[: -node.level], *parts)
     if not parts:
         return None
-    # Comparing the end of a string first is much faster than building the path of every loaded module.
-    endings = (parts[-1], os.path.join(parts[-1], "__init__"))  # noqa: PTH118
     files = {}
+    for file, module in _modules_by_name().get(parts[-1], ()):
+        path = Path(file).absolute()
+        is_match = (path.parent if path.stem == "__init__" else path.with_suffix("")).parts[-len(parts) :] == parts
+        if is_match and vars(module) is not namespace.values:
+            files[len(set(path.parents) & set(importer.parents))] = module
+    return files[max(files)] if files else None
+
+
+@functools.cache
+def _modules_by_name() -> dict[str, list[tuple[str, ModuleType]]]:
+    """Return the loaded modules with their files, by the name of the file or package."""
+    modules: dict[str, list[tuple[str, ModuleType]]] = {}
     for module in list(sys.modules.values()):
         file = getattr(module, "__dict__", {}).get("__file__")
-        if isinstance(file, str) and file.rpartition(".")[0].endswith(endings) and vars(module) is not namespace.values:
-            path = Path(file).absolute()
-            if (path.parent if path.stem == "__init__" else path.with_suffix("")).parts[-len(parts) :] == parts:
-                files[len(set(path.parents) & set(importer.parents))] = module
-    return files[max(files)] if files else None
+        if isinstance(file, str):
+            # This is much faster than building the path of every loaded module.
+            folder, name = os.path.split(file.rpartition(".")[0])
+            modules.setdefault(os.path.split(folder)[1] if name == "__init__" else name, []).append((file, module))
+    return modules
 
 
 def _attribute_definitions(owner: Any, name: str) -> Iterator[_Statement]:
@@ -260,6 +275,7 @@ def _module_namespace(values: Mapping[str, Any], path: str) -> _Namespace:
     return _Namespace(values, parse_file(path).tree.body)
 
 
+@functools.cache
 def _class_namespace(cls: type) -> _Namespace | None:
     """Return the namespace of a class of the user's, or None if its source is unavailable."""
     located = find_class_def(cls) if _is_users(cls) else None
