@@ -63,7 +63,10 @@ class TraceReplayer:
         self.model, self.kernel, self.search, self.properties = model, kernel, search, properties
         self.participants = Participants(model)
         # Each state of a path is in two steps, and the paths to witnesses overlap.
-        self._encode = functools.lru_cache(maxsize=1024)(kernel.codec.encode)
+        remember = functools.lru_cache(maxsize=1024)
+        self._encode = remember(kernel.codec.encode)
+        self._decode = remember(functools.partial(kernel.codec.decode, types=model._meta.variables))
+        self._known_step = remember(self._find_step)
 
     def witness_trace(self, index: int, state_id: int) -> Trace:
         """Return a shortest trace to the state that witnesses the reachability property at `index`."""
@@ -166,7 +169,7 @@ class TraceReplayer:
 
     def decode(self, words: tuple[int, ...]) -> State:
         abort_if_overdue()
-        return self.kernel.codec.decode(words, self.model._meta.variables)
+        return self._decode(words)
 
     def build_trace(
         self,
@@ -188,6 +191,10 @@ class TraceReplayer:
 
     def _replay_step(self, old: State, new: State) -> Transition:
         """Return the transition from `old` to `new` in CPython, of the action that the kernel takes."""
+        # Equal states may differ in their version counters, and then so do their successors.
+        return self._find_step(old, new) if old._has_versions else self._known_step(old, new)
+
+    def _find_step(self, old: State, new: State) -> Transition:
         index = self.search.expander.action_between(self._encode(old), self._encode(new))
         # The kernel stops at a state's first failing or violating step, and a shrunk walk may take a later one. Then
         # the kernel names no action, and CPython tries all of them.

@@ -74,6 +74,7 @@ class Participants:
         processes = [process for process in model._declared.values() if isinstance(process, Process)]
         self._process_steps = {step for process in processes if process.arguments for step in process.steps}
         self._ambiguous_types = {spell: _types_with_namesakes(self._types, spell) for spell in (repr, str)}
+        self._converted: dict[tuple[int, int, bool], tuple[StepData, State, Transition]] = {}
         self.lanes = tuple(self._node_name(value) for kind in self._types for value in kind.values())
 
     def step_data(self, step: Transition, *, is_guess: bool = False) -> StepData:
@@ -155,6 +156,14 @@ class Participants:
         return tuple(dict.fromkeys(names))
 
     def _step_from(self, before: State, step: Transition, *, is_guess: bool) -> StepData:
+        """Convert a step only once, because the paths to witnesses share their first steps."""
+        # Equality ignores a step's title and a state's version counters. The entry keeps both ids in use.
+        key = id(before), id(step), is_guess
+        if key not in self._converted:
+            self._converted[key] = self._convert_step(before, step, is_guess=is_guess), before, step
+        return self._converted[key][0]
+
+    def _convert_step(self, before: State, step: Transition, *, is_guess: bool) -> StepData:
         """Convert a step, adding the facts that depend on the preceding state, such as the messages read."""
         abort_if_overdue()
         data = self.step_data(step, is_guess=is_guess)
