@@ -6,7 +6,7 @@ import os
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import UsageError
 from quorate.data.trace import Source, Trace
@@ -24,9 +24,12 @@ DEFAULT_OUT_FOLDER = "quorate-out"
 REPORT_SUFFIXES, REPORT_PREFIXES = (".html", ".htm", ".svg"), (b"<!doctype html", b"<svg", b"<?xml")
 
 
-def save_traces(traces: Sequence[Trace], folder: Path, model: type[Model] | None = None) -> Iterator[Path]:
+def save_traces(
+    traces: Sequence[Trace], folder: Path, model: type[Model] | None = None, **annotations: Any
+) -> Iterator[Path]:
     """Write each trace as `<property>.trace.json`, with an `.svg` diagram and, given `model`, a `.dot` state graph.
 
+    The `annotations` replace attributes of each trace in its JSON file.
     Yields each path after writing the file atomically. Raises OSError at the first file that cannot be written.
     """
     counts: dict[str, int] = {}
@@ -38,7 +41,7 @@ def save_traces(traces: Sequence[Trace], folder: Path, model: type[Model] | None
         if counts[key] > 1:
             stem = f"{stem}-{counts[key]}"
         folder.mkdir(parents=True, exist_ok=True)
-        for suffix, content in _render_trace_files(trace, model):
+        for suffix, content in _render_trace_files(trace, model, annotations):
             yield write_user_file(folder / f"{stem}{suffix}", content)
 
 
@@ -56,8 +59,7 @@ def try_save_traces(
     paths: list[Path] = []
     errors: list[str] = []
     with OptionalStep(f"cannot be saved in {folder}", errors.append):
-        annotated = [replace(trace, reproduce=reproduce, source=source) for trace in traces]
-        for path in save_traces(annotated, folder, model):
+        for path in save_traces(traces, folder, model, reproduce=reproduce, source=source):
             paths.append(path)
     subject = f"the trace files after {paths[-1].name}" if paths else "the trace"
     return tuple(paths), f"{subject} {errors[0]}" if errors else None
@@ -70,16 +72,18 @@ def default_out_folder(spec: str) -> Path:
     return Path(DEFAULT_OUT_FOLDER) / sanitize_file_name(f"{stem}-{name}" if name else stem)
 
 
-def _render_trace_files(trace: Trace, model: type[Model] | None) -> Iterator[tuple[str, bytes]]:
+def _render_trace_files(
+    trace: Trace, model: type[Model] | None, annotations: dict[str, Any]
+) -> Iterator[tuple[str, bytes]]:
     """Yield the suffix and the content of each file that is saved for a trace."""
     # Imported lazily, because a passing check does not need them.
     from quorate.analyses.show.state_graph import failure_graph
-    from quorate_reports.diagrams.sequence.diagram import build_diagram
+    from quorate_reports.diagrams.sequence.diagram import default_diagram
     from quorate_reports.diagrams.sequence.svg import sequence_to_svg
     from quorate_reports.diagrams.state_graph.dot import trace_graph_to_dot
 
-    yield ".trace.json", trace_to_json(trace).encode(errors="backslashreplace")
-    yield ".svg", sequence_to_svg(build_diagram(trace)).encode(errors="backslashreplace")
+    yield ".trace.json", trace_to_json(replace(trace, **annotations)).encode(errors="backslashreplace")
+    yield ".svg", sequence_to_svg(default_diagram(trace)).encode(errors="backslashreplace")
     graph = None
     # Without a budget of its own, the graph would take the files of the later traces with it.
     with StepBudget():

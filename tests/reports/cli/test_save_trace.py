@@ -2,6 +2,7 @@
 
 import re
 import struct
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -12,7 +13,7 @@ from quorate.data.errors import Exit
 from quorate.execution.trace_files.trace_file import trace_file_stem
 from quorate.language.loading.finder import find_model
 from quorate_reports.cli.save_trace import save_traces
-from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.diagram import build_diagram, default_diagram
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 
 
@@ -81,3 +82,10 @@ def test_large_failure_graph_counts_omitted_transitions(cache):
         state = model.state_from_data(node.state)
         shown = sum(edge.source == node.id for edge in graph.edges)
         assert shown + sum(node.others.values()) == len(list(model.transitions(state)))
+
+
+def test_a_diagram_is_built_once_for_each_trace(trace):
+    assert default_diagram(trace) is default_diagram(trace)
+    # Each of these traces is freed before the next one, which usually gets its address.
+    for number in range(5):
+        assert default_diagram(replace(trace, doc=f"Doc {number}.")).doc == f"Doc {number}."

@@ -18,7 +18,7 @@ from quorate_reports.commands.prove.validation import describe_reach
 from quorate_reports.commands.suite.lost_proof import obligation_traces
 from quorate_reports.commands.suite.proof_sections import proof_sections
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
-from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.diagram import default_diagram
 from quorate_reports.html.jinja_env import embedded_json, render_page
 from quorate_reports.html.provenance import describe_provenance
 from quorate_reports.html.trace_drawing import TraceLead, build_lead, diagram_to_inline_svg
@@ -192,7 +192,7 @@ def _violation_section(outcome: CheckOutcome, anchor: str) -> ViolationSection:
 
 def _figure(trace: Trace) -> TraceFigure:
     abort_if_overdue()
-    diagram = build_diagram(trace)
+    diagram = default_diagram(trace)
     return TraceFigure(
         diagram.headline,
         diagram.doc,

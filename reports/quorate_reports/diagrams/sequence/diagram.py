@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from quorate.compiler.ir_walk import once_per_object
 from quorate.data.node_names import labeled
 from quorate.data.nouns import name_words
 from quorate.data.trace import RECIPIENT_FIELDS, Data, Fault, StepData, Trace
@@ -73,6 +74,12 @@ def build_diagram(trace: Trace, view: StateView | None = None) -> SequenceDiagra
     """Build the sequence diagram of a trace, showing only the variables in `view` if it is given."""
     trace, view = labeled((trace, view))
     return _DiagramBuilder(with_actors(trace), view or StateView.default(trace)).build()
+
+
+@once_per_object
+def default_diagram(trace: Trace) -> SequenceDiagram:
+    """Build a trace's diagram only once, for its own file and for a report."""
+    return build_diagram(trace)
 
 
 class _DiagramBuilder:
