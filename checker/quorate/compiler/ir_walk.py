@@ -26,9 +26,10 @@ class once_per_object(Generic[Part, Fact]):  # noqa: N801 - a decorator
         self._known: dict[int, Fact] = {}
 
     def __call__(self, part: Part) -> Fact:
-        if id(part) not in self._known:
+        identity = id(part)
+        if identity not in self._known:
             self.remember(part, self._compute(part))
-        return self._known[id(part)]
+        return self._known[identity]
 
     def remember(self, part: Part, fact: Fact) -> None:
         self._known[id(part)] = fact

@@ -9,7 +9,7 @@ import io
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import redirect_stdout
-from types import CodeType, FrameType
+from types import FrameType
 from typing import Any, NamedTuple
 
 from quorate.execution.state_accesses import Access, recording_accesses
@@ -59,6 +59,7 @@ class StepReplay:
         self.error: Exception | None = None
         self._stop_at = stop_at
         self._current: dict[FrameType, ast.stmt] = {}
+        self._statements = functools.cache(_statements_by_line)
         self.view = model._interpreter.begin_step(before, arguments)
         # A recording discards the step's writes, which a stopped replay must keep.
         with recording_accesses([self.view] if stop_at is None else []) as self.accesses:
@@ -104,8 +105,11 @@ class StepReplay:
                     gc.enable()
 
     def _on_call(self, frame: FrameType, event: str, argument: Any) -> Any:
+        code = frame.f_code
+        if not _is_users_file(code.co_filename) or not code.co_name.isidentifier():
+            return None
         # The source of a transaction does not evaluate to what its isolation level lets it read.
-        if not _statements_by_line(frame.f_code) or transaction_of(self.model, self.action.name):
+        if not self._statements(code.co_filename) or transaction_of(self.model, self.action.name):
             return None
         caller = frame.f_back
         while caller is not None and caller not in self._current:
@@ -114,11 +118,11 @@ class StepReplay:
             case None:
                 return self._on_line
             case ast.Expr(ast.Call(callee)) | ast.Return(ast.Call(callee)):
-                return self._on_line if last_name(callee) == frame.f_code.co_name else None
+                return self._on_line if last_name(callee) == code.co_name else None
         return None
 
     def _on_line(self, frame: FrameType, event: str, argument: Any) -> Any:
-        statement = _statements_by_line(frame.f_code).get(frame.f_lineno) if event == "line" else None
+        statement = self._statements(frame.f_code.co_filename).get(frame.f_lineno) if event == "line" else None
         # A statement of several lines has an event for each.
         if statement is not None and self._current.get(frame) is not statement:
             self._current[frame] = statement
@@ -155,10 +159,8 @@ def last_name(node: ast.expr) -> str:
     return ""
 
 
-def _statements_by_line(code: CodeType) -> dict[int, ast.stmt]:
-    """Return the statements of the file of a user's function, or none for a lambda, a comprehension or a library."""
-    is_traced = code.co_name.isidentifier() and _is_users_file(code.co_filename)
-    return _index_statements(parse_file(code.co_filename)) if is_traced else {}
+def _statements_by_line(path: str) -> dict[int, ast.stmt]:
+    return _index_statements(parse_file(path))
 
 
 @functools.cache

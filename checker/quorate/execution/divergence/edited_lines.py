@@ -23,11 +23,14 @@ from quorate.data.divergence import EditedLine
 from quorate.data.errors import Span
 from quorate.execution.divergence.edited_constants import edited_constants
 from quorate.execution.divergence.edited_declarations import DeclarationPart, declaration_parts, edited_declarations
+from quorate.language.code_analysis.call_graph import tree_nodes
 from quorate.language.model import Model
 from quorate.language.source.locations import is_generated_path, is_quorate_source, name_span, node_span
 from quorate.language.source.parse_cache import parse_file
 
 MAX_LINES_PER_VERSION = 3
+_source_text = functools.lru_cache(maxsize=4096)(ast.unparse)
+"""The text of a node of a parsed file, which is never modified."""
 
 
 @dataclass(frozen=True)
@@ -152,9 +155,9 @@ def _edited_lines(
         yield from ((ran, ran.node.lineno) for ran in own if first and ran.function is first.function)
     for ran in own:
         namesakes = {(item.path, item.function) for item in other if item.name == ran.name}
-        statements = {ast.unparse(node) for _, function in namesakes for node in _statements(function)}
+        statements = {_source_text(node) for _, function in namesakes for node in _statements(function)}
         statements |= {text for _, function in namesakes for text in _with_locals_of(ran.function, function)}
-        source = ast.unparse(ran.node)
+        source = _source_text(ran.node)
         # An override that stopped before its call of `super()` has not removed what it inherits.
         is_unreached = all(item.qualified_name != ran.qualified_name for item in other)
         has_stopped = all(_extends(function) for _, function in namesakes)
@@ -190,13 +193,13 @@ def _local_names(function: ast.FunctionDef) -> list[str]:
 
 
 def _extends(function: ast.FunctionDef) -> bool:
-    return f"super().{function.name}(" in ast.unparse(function)
+    return f"super().{function.name}(" in _source_text(function)
 
 
 def _only_delegates(ran: _RanStatement) -> bool:
     """Return True for an override's call of the overridden method with its own arguments."""
     arguments = ", ".join(argument.arg for argument in ran.function.args.args[1:])
-    return ast.unparse(ran.node).removeprefix("return ") == f"super().{ran.function.name}({arguments})"
+    return _source_text(ran.node).removeprefix("return ") == f"super().{ran.function.name}({arguments})"
 
 
 def _ran_statements(run: Callable[[], object]) -> list[_RanStatement]:
@@ -243,7 +246,7 @@ def ran_lines(run: Callable[[], object]) -> list[tuple[CodeType, int]]:
 
 
 def _statements(function: ast.FunctionDef) -> Iterator[ast.stmt | ast.expr]:
-    for node in ast.walk(function):
+    for node in tree_nodes(function):
         match node:
             case ast.If(test=head) | ast.While(test=head) | ast.For(iter=head) | ast.Match(subject=head):
                 yield head

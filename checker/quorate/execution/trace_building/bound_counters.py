@@ -10,6 +10,7 @@ from types import FunctionType
 
 from quorate.compiler.source import SourceCache
 from quorate.data.errors import LoadError
+from quorate.language.code_analysis.call_graph import tree_nodes
 from quorate.language.model import Model
 from quorate.language.types import IntType, MapType
 
@@ -59,7 +60,7 @@ def _step_functions(model: Model) -> list[Callable[..., object]]:
 def _variable_uses(model: Model, tree: ast.FunctionDef, is_constraint: bool) -> Iterator[tuple[str, str]]:
     """Yield the variable and the kind of each use in a function: "limit", a counting operator's name, or "other"."""
     kinds = dict[ast.AST, str]()
-    for node in ast.walk(tree):
+    for node in tree_nodes(tree):
         match node:
             case ast.AugAssign(target, operator, ast.Constant(1)):
                 kinds[_container(target)] = type(operator).__name__
@@ -102,4 +103,4 @@ def _container(node: ast.expr) -> ast.expr:
 
 
 def _variables_in(model: Model, tree: ast.AST) -> Iterator[ast.Attribute]:
-    return (node for node in ast.walk(tree) if isinstance(node, ast.Attribute) and node.attr in model._meta.variables)
+    return (node for node in tree_nodes(tree) if isinstance(node, ast.Attribute) and node.attr in model._meta.variables)

@@ -121,14 +121,15 @@ class ObjectGraph:
         if kind is Span:
             self.spans.append(value)
             return "span"
-        if id(value) in self._labels:
-            return f"method{self._refer(self._labels[id(value)])}"
-        if id(value) not in self.numbers:
+        identity = id(value)
+        if identity in self._labels:
+            return f"method{self._refer(self._labels[identity])}"
+        if identity not in self.numbers:
             if (name := _library_name(value)) is not None:
                 return name
-            self.numbers[id(value)] = len(self.objects)
+            self.numbers[identity] = len(self.objects)
             self.objects.append(value)
-        return f"#{self.numbers[id(value)]}"
+        return f"#{self.numbers[identity]}"
 
     def _parts(self, value: Any) -> tuple[Any, ...]:
         match value:

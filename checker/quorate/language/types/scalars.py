@@ -211,7 +211,7 @@ class NodeType(Type):
         return NodeValue(self, rank)
 
     def check(self, value: Any) -> NodeValue:
-        if not isinstance(value, NodeValue) or value._type != self:
+        if not isinstance(value, NodeValue) or (value._type is not self and value._type != self):
             raise self._range_fault(value)
         return value
 
@@ -240,7 +240,9 @@ class NodeValue:
         self._type, self.index = node_type, index
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, NodeValue) and self.index == other.index and self._type == other._type
+        if not isinstance(other, NodeValue) or self.index != other.index:
+            return False
+        return self._type is other._type or self._type == other._type
 
     def __hash__(self) -> int:
         return self.index
