@@ -10,13 +10,6 @@ from typing import TYPE_CHECKING
 from quorate.analyses.prove.proof_cache import ProofCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError, QuorateError
-from quorate.data.reasons.unproved import (
-    BackgroundProofTimedOut,
-    HistoryMayFail,
-    NotEncodable,
-    ReachableFailure,
-    SolverDied,
-)
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import PROVED_STATUSES, Inconclusive, Induction, Proof, Proved, Violated
 from quorate.host.deadline import Deadline
@@ -83,10 +76,15 @@ class BackgroundProver:
                 # A wait that was cut short does not show that the next one is useless.
                 self._cached.waited = min(waited, self._cached.waited)
             self._cache.write(self._cached)
+        return {prop.name: self._cached.proofs.get(prop.name) or self._missing_proof() for prop in self.goals}
+
+    def _missing_proof(self) -> Proof:
+        # Imported lazily here and below, because most checks need none of these reasons.
+        from quorate.data.reasons.unproved import BackgroundProofTimedOut, NotEncodable, SolverDied
+
         error = self._cached.refused
         unanswered = SolverDied() if self._crashed else BackgroundProofTimedOut()
-        unknown = Proof("unknown", why=unanswered if error is None else NotEncodable(error))
-        return {prop.name: self._cached.proofs.get(prop.name, unknown) for prop in self.goals}
+        return Proof("unknown", why=unanswered if error is None else NotEncodable(error))
 
     def _receive_proofs(self, timeout: float) -> None:
         """Record the results that the child process sends within `timeout` seconds."""
@@ -142,6 +140,7 @@ def _prove_each(build: ModelBuild, goals: Sequence[Property], names: Sequence[st
     from quorate.analyses.prove.assumptions import unchecked_assumptions
     from quorate.analyses.prove.induction import Prover
     from quorate.analyses.prove.workers import InProcessPool
+    from quorate.data.reasons.unproved import HistoryMayFail
 
     lemmas = [lemma for lemma in usable_lemmas(build.model) if lemma not in goals]
     prover = Prover(build, [*goals, *lemmas], QUERY_SECONDS, lambda: False, lambda line: None, minimize_core=False)
@@ -159,6 +158,8 @@ def attach_proofs(result: CheckResult, proofs: Mapping[str, Proof], model: Model
     """Add proofs to a search result: look up each CTI among the visited states, and upgrade inconclusive properties
     that z3 proved to *proved*."""
     if any(prop.kind == "fault" and isinstance(prop.verdict, Violated) for prop in result.properties):
+        from quorate.data.reasons.unproved import ReachableFailure
+
         # Every proof assumes that no step fails.
         proofs = {
             name: Proof("unknown", why=ReachableFailure()) if proof.status in PROVED_STATUSES else proof

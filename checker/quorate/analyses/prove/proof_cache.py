@@ -17,7 +17,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.proof_scope import ParameterRange, ProofScope
-from quorate.data.reasons.inconclusive import InconclusiveReason
+from quorate.data.reasons.inconclusive import StopReason
 from quorate.data.results import FoundLemma
 from quorate.data.validation import InductionReach, ValidationCoverage
 from quorate.data.verdict import PROVED_STATUSES, FairAction, Induction, Preservation, Proof
@@ -30,8 +30,6 @@ from quorate.language.properties.base import Property
 from quorate.smt.cache_key import solver_cache_entry
 
 MAX_KEY_INITIAL_STATES = 1_000
-REASON_CLASSES = {cls.__name__: cls for cls in get_args(InconclusiveReason)}
-"""The classes that explain an unknown result, by name, for deserialization."""
 
 
 @dataclass
@@ -132,7 +130,7 @@ class ProofCache:
         for record in (data, *data["actions"]):
             if record["why"] is not None:
                 reason, fields = record["why"]
-                record["why"] = REASON_CLASSES[reason](**fields)
+                record["why"] = _reason_classes()[reason](**fields)
         data |= {key: tuple(data[key]) for key in ("lemmas", "bounds", "possible_failures", "uncompared")}
         data["actions"] = tuple(Preservation(**action) for action in data["actions"])
         undecided, reduced = data["validation"]["undecided"], data["validation"]["reduced"]
@@ -151,6 +149,13 @@ class ProofCache:
         prop = next(prop for prop in self.properties if prop.name == name)
         trace = replay_trace(self.build.model, prop, data["action"], data["states"])
         return Induction(name, data["action"], trace, None, tuple(data["contradicts"]))
+
+
+def _reason_classes() -> dict[str, Any]:
+    """Return the classes that explain an unknown result, by name."""
+    from quorate.data.reasons.unproved import UnprovedReason
+
+    return {cls.__name__: cls for cls in get_args(StopReason | UnprovedReason)}
 
 
 def _parametric_question(build: ModelBuild, free: tuple[str, ...], properties: tuple[Property, ...]) -> str:

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import Literal, TypeAlias, assert_never
+from typing import TYPE_CHECKING, Literal, TypeAlias, assert_never
 
 from quorate.data.fieldless import Fieldless
 from quorate.data.property_kinds import PropertyKind
-from quorate.data.reasons import unproved
+
+if TYPE_CHECKING:
+    from quorate.data.reasons.unproved import UnprovedReason
 
 LimitKind: TypeAlias = Literal["states", "depth", "time", "memory"]
 StopCause: TypeAlias = Literal["interrupted", "states", "depth", "time", "memory", "disk", "walks", "other"]
@@ -136,7 +138,7 @@ class SolverStopped:
     depth: int
 
 
-InconclusiveReason: TypeAlias = (
+StopReason: TypeAlias = (
     Interrupted
     | LimitReached
     | StateCountOverflow
@@ -155,8 +157,8 @@ InconclusiveReason: TypeAlias = (
     | NeedsExhaustiveSearch
     | OnlySimulated
     | SolverStopped
-    | unproved.UnprovedReason
 )
+InconclusiveReason: TypeAlias = "StopReason | UnprovedReason"
 
 
 def stop_cause(reason: InconclusiveReason) -> StopCause:
@@ -180,6 +182,9 @@ def stop_cause(reason: InconclusiveReason) -> StopCause:
 
 
 def describe_reason(reason: InconclusiveReason) -> str:
+    # Imported lazily, because a conclusive check does not need the reasons of proofs.
+    from quorate.data.reasons import unproved
+
     match reason:
         case Interrupted(running=str(running)) | LimitReached(running=str(running)):
             return f"{describe_reason(replace(reason, running=None))} while {running} was running"
