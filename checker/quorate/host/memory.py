@@ -4,45 +4,36 @@ from __future__ import annotations
 
 import ctypes
 import mmap
-import re
 import sys
 import weakref
 from contextlib import suppress
-from pathlib import Path
-from typing import Any, Literal
+from typing import Any
 
 from quorate.host import cgroups
 
 HUGE_PAGE = 1 << 21
-MEMINFO = Path("/proc/meminfo")
 BROWSER_RESERVE_BYTES = 1 << 27
 """The maximum that a search may reserve in a browser, where reserved memory is allocated immediately."""
 _FALLBACK_MEMORY_BYTES = 1 << 36
 """The physical memory assumed for a machine that does not report it."""
 
 
-def _system_memory(statistic: Literal["total", "available"]) -> int | None:
-    """Return a number of bytes of physical memory, or None in a browser and on Linux without /proc."""
+def _system_memory() -> Any:
+    """Return psutil's memory statistics, or None in a browser and on Linux without /proc."""
     if sys.platform == "emscripten":
         return None
-    # Importing psutil to read this file of Linux would take several percent of a small check.
-    with suppress(OSError):
-        text = MEMINFO.read_bytes()
-        sizes = {name: int(size) << 10 for name, size in re.findall(rb"(?m)^Mem(\w+): *(\d+) kB", text)}
-        # Some kernels and containers report no usable figure. psutil then estimates it.
-        if 0 < sizes.get(b"Available", 0) <= sizes.get(b"Total", 0):
-            return sizes[statistic.title().encode()]
     import psutil
 
     try:
-        return int(getattr(psutil.virtual_memory(), statistic))
+        return psutil.virtual_memory()
     except OSError:
         return None
 
 
 def available_memory() -> int | None:
     """Return the bytes that this process can still allocate without swapping or exceeding its container's limit."""
-    limits = (_system_memory("available"), cgroups.free_memory())
+    system = _system_memory()
+    limits = (None if system is None else system.available, cgroups.free_memory())
     return min((limit for limit in limits if limit is not None), default=None)
 
 
@@ -50,7 +41,8 @@ def reservable_memory() -> int:
     """Return the bytes of address space worth reserving for an array that may grow to fill the machine."""
     if sys.platform == "emscripten":
         return BROWSER_RESERVE_BYTES
-    return _system_memory("total") or _FALLBACK_MEMORY_BYTES
+    system = _system_memory()
+    return _FALLBACK_MEMORY_BYTES if system is None else int(system.total)
 
 
 def peak_memory() -> int:

@@ -44,23 +44,15 @@ def default_workers() -> int:
     """Return the number of CPUs that this process may use, given its affinity and its container's quota."""
     if sys.platform == "emscripten":
         return 1
-    count = _usable_cpus()
-    quota = cgroups.cpu_quota()
-    return count if quota is None else max(1, min(count, math.ceil(quota)))
-
-
-def _usable_cpus() -> int:
-    if sys.platform == "linux":
-        # Importing psutil would take several percent of a small check.
-        with suppress(OSError):
-            return len(os.sched_getaffinity(0))
     import psutil
 
     try:
-        return len(psutil.Process().cpu_affinity())
+        count = len(psutil.Process().cpu_affinity())
     except (AttributeError, OSError, psutil.Error):
         # macOS has no CPU affinity.
-        return psutil.cpu_count() or 1
+        count = psutil.cpu_count() or 1
+    quota = cgroups.cpu_quota()
+    return count if quota is None else max(1, min(count, math.ceil(quota)))
 
 
 def uses_fork() -> bool:

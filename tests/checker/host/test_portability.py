@@ -4,7 +4,6 @@ import ast
 import ctypes
 import subprocess
 from pathlib import Path
-from types import SimpleNamespace
 
 import psutil
 import pytest
@@ -86,32 +85,14 @@ def test_reserved_memory_is_committed_incrementally_in_place():
     reserved.close()
 
 
-def test_cgroup_memory_limit_applies_when_psutil_fails(monkeypatch, tmp_path):
+def test_cgroup_memory_limit_applies_when_psutil_fails(monkeypatch):
     def without_proc():
         raise FileNotFoundError
 
-    monkeypatch.setattr(memory, "MEMINFO", tmp_path / "missing")
     monkeypatch.setattr(psutil, "virtual_memory", without_proc)
     monkeypatch.setattr(cgroups, "free_memory", lambda: 1000)
     assert memory.available_memory() == 1000
     assert memory.reservable_memory() > 0
-
-
-@pytest.mark.parametrize(
-    ("line", "expected"),
-    [
-        ("MemAvailable:    3 kB", (3072, 8192)),
-        ("", (5, 7)),
-        ("MemAvailable:    0 kB", (5, 7)),
-        ("MemAvailable:    9 kB", (5, 7)),
-    ],
-)
-def test_psutil_estimates_the_memory_unless_linux_has_a_usable_figure(line, expected, monkeypatch, tmp_path):
-    (tmp_path / "meminfo").write_text(f"MemTotal:        8 kB\nMemFree:         1 kB\n{line}\nCached:  2 kB\n")
-    monkeypatch.setattr(memory, "MEMINFO", tmp_path / "meminfo")
-    monkeypatch.setattr(psutil, "virtual_memory", lambda: SimpleNamespace(available=5, total=7))
-    monkeypatch.setattr(cgroups, "free_memory", lambda: None)
-    assert (memory.available_memory(), memory.reservable_memory()) == expected
 
 
 def uses_the_locale(call):

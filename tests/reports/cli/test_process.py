@@ -166,8 +166,6 @@ def test_cached_check_does_not_load_heavy_modules(models, tmp_path, options):
         "z3",
         "jinja2",
         "hypothesis",
-        "psutil",
-        "subprocess",
         "quorate.data.proof_results",
         "quorate.data.reasons.unproved",
         "quorate.data.reasons.liveness",
