@@ -1,5 +1,7 @@
 """The traces of one search share their replayed steps, and equal those that are replayed alone."""
 
+import weakref
+
 import pytest
 
 from quorate import Int, Map, Model, Node, Var, Version, action, check, reachable, require
@@ -87,3 +89,16 @@ def test_equal_steps_are_converted_with_their_own_versions():
     for count in (2, 4):
         trace = participants.trace("run", None, ticks(model, count))
         assert [step.state["now"] for step in trace.steps] == list(range(count + 1))
+
+
+def test_a_long_lived_converter_releases_old_steps(monkeypatch):
+    monkeypatch.setattr("quorate.execution.trace_building.participants.MAX_CONVERTED_STEPS", 3)
+    model = Clock()
+    participants = Participants(model)
+    steps = []
+    for _ in range(5):
+        run = ticks(model, 2)
+        assert [step.state["now"] for step in participants.trace("walk", None, run).steps] == [0, 1, 2]
+        steps += map(weakref.ref, run.steps)
+    del run
+    assert sum(step() is not None for step in steps) <= 3

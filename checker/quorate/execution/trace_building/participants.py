@@ -57,6 +57,9 @@ from quorate.language.types import (
     node_types,
 )
 
+MAX_CONVERTED_STEPS = 1024
+"""The limit on remembered steps. An interactive walk converts new ones for as long as its server runs."""
+
 
 class Participants:
     """The nodes that take part in a model's executions, and a builder of traces that attribute steps to them.
@@ -159,9 +162,11 @@ class Participants:
         """Convert a step only once, because the paths to witnesses share their first steps."""
         # Equality ignores a step's title and a state's version counters. The entry keeps both ids in use.
         key = id(before), id(step), is_guess
-        if key not in self._converted:
-            self._converted[key] = self._convert_step(before, step, is_guess=is_guess), before, step
-        return self._converted[key][0]
+        if (entry := self._converted.get(key)) is None:
+            if len(self._converted) >= MAX_CONVERTED_STEPS:
+                self._converted.clear()
+            entry = self._converted[key] = self._convert_step(before, step, is_guess=is_guess), before, step
+        return entry[0]
 
     def _convert_step(self, before: State, step: Transition, *, is_guess: bool) -> StepData:
         """Convert a step, adding the facts that depend on the preceding state, such as the messages read."""
