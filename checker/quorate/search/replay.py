@@ -7,7 +7,7 @@ Quorate, and raises InternalError.
 from __future__ import annotations
 
 import functools
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from itertools import pairwise
 from typing import assert_never
@@ -56,6 +56,23 @@ def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Pr
     return None
 
 
+def _find_step(
+    model: Model,
+    kernel: Kernel,
+    search: ExploredSpace,
+    encode: Callable[[State], tuple[int, ...]],
+    old: State,
+    new: State,
+) -> Transition:
+    index = search.expander.action_between(encode(old), encode(new))
+    # The kernel stops at a state's first failing or violating step, and a shrunk walk may take a later one. Then
+    # the kernel names no action, and CPython tries all of them.
+    name = None if index is None else kernel.system.actions[index].name
+    if (step := find_step_between(model, old, new, name)) is not None:
+        return step
+    raise TraceReplayer.mismatch("the kernel takes a step that is not possible in Python")
+
+
 class TraceReplayer:
     """A builder of traces for a search's violations and witnesses, which validates each one in CPython."""
 
@@ -66,6 +83,8 @@ class TraceReplayer:
         remember = functools.lru_cache(maxsize=1024)
         self._encode = remember(kernel.codec.encode)
         self._decode = remember(functools.partial(kernel.codec.decode, types=model._meta.variables))
+        # A cached method would form a reference cycle, which keeps the search's memory until a collection.
+        self._find_step = functools.partial(_find_step, model, kernel, search, self._encode)
         self._known_step = remember(self._find_step)
 
     def witness_trace(self, index: int, state_id: int) -> Trace:
@@ -193,15 +212,6 @@ class TraceReplayer:
         """Return the transition from `old` to `new` in CPython, of the action that the kernel takes."""
         # Equal states may differ in their version counters, and then so do their successors.
         return self._find_step(old, new) if old._has_versions else self._known_step(old, new)
-
-    def _find_step(self, old: State, new: State) -> Transition:
-        index = self.search.expander.action_between(self._encode(old), self._encode(new))
-        # The kernel stops at a state's first failing or violating step, and a shrunk walk may take a later one. Then
-        # the kernel names no action, and CPython tries all of them.
-        name = None if index is None else self.kernel.system.actions[index].name
-        if (step := find_step_between(self.model, old, new, name)) is not None:
-            return step
-        raise self.mismatch("the kernel takes a step that is not possible in Python")
 
     @staticmethod
     def mismatch(detail: str) -> InternalError:

@@ -82,6 +82,17 @@ def test_equal_states_with_other_version_counters_have_their_own_steps():
         assert [state.now for state in replayer.replay_path(list(run.states)).states] == [0, 1, 2, 3, 4]
 
 
+@pytest.mark.slow
+def test_a_replayer_is_freed_without_a_collection():
+    """Regression: a reference cycle kept the memory of a finished search."""
+    build = ModelBuild(Clock)
+    with Exploration(build, (), SearchOptions(Limits(None, None, None, None), lambda: False)) as exploration:
+        replayer = replay.TraceReplayer(build.model, exploration.kernel, exploration.search, ())
+        reference = weakref.ref(replayer)
+        del replayer
+        assert reference() is None
+
+
 def test_equal_steps_are_converted_with_their_own_versions():
     model = Clock()
     participants = Participants(model)
