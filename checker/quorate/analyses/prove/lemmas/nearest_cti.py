@@ -59,6 +59,7 @@ class NearestCtiFinder:
         arbitrary = self.checker.last_cti().before
         # A start at the initial state leads to a CTI with little history, which is easier to read.
         initial = next(iter(self.sample.build.model._interpreter.initial_states()))
+        # The last sampled state is the deepest, so it has the most of what a CTI may need.
         ctis = []
         for start in (initial, self._nearest_reachable(arbitrary), self._sampled_state(-1)):
             ctis.append(self._improve(claim, assumed, start))
