@@ -13,6 +13,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from compiled_steps import assume_compiled
 from random_transactions import COLUMNS, NO_ROW, Program, Row, Statement, encode_row, generate, literal
 from server_drivers import OBSERVER, Driver, Response
 
@@ -56,7 +57,7 @@ class ModelRunner:
         linecache.cache[path] = len(program.source), None, program.source.splitlines(keepends=True), path
         scope: dict[str, Any] = {"__name__": "clients"}
         exec(compile(program.source, path, "exec"), scope)
-        self.model, self.clients = scope["Clients"](), [*program.clients]
+        self.model, self.clients = assume_compiled(scope["Clients"]()), [*program.clients]
         [state] = self.model.initial_states()
         self.initial: Configuration = state, ((),) * len(self.clients)
         self.transitions: dict[tuple[Any, int], list[tuple[Any, str | None]]] = {}

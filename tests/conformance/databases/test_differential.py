@@ -7,11 +7,12 @@ import ast
 from contextlib import closing
 
 import pytest
-from differential import compare
+from differential import ModelRunner, compare
 from random_transactions import LEVELS, features_of, generate
 from sample_sizes import scaled
 from server_drivers import DRIVERS
 
+from quorate.compiler.compile import can_compile
 from quorate.extensions.database import queries
 
 CASES = [(database, level) for database in ("sqlite", "postgres", "mariadb") for level in LEVELS[database]]
@@ -95,6 +96,16 @@ def test_comparison_detects_a_server_that_differs(driver, database, monkeypatch)
     send = driver.send
     monkeypatch.setattr(driver, "send", lambda client, sql, receive: send(client, sql.replace("% 4", "% 1"), receive))
     assert compare(driver, database, ["repeated_updates"], seed=0, schedules=16, per_program=2).disagreements
+
+
+@pytest.mark.slow
+@pytest.mark.sampled
+@pytest.mark.parametrize("database", LEVELS)
+def test_every_step_of_a_random_program_compiles(database):
+    """The comparison assumes this, and so runs each step as compiled code does."""
+    model = ModelRunner(generate(database, 0, features_of(database))).model
+    assert model.actions
+    assert [action.name for action in model.actions if not can_compile(model, action)] == []
 
 
 @pytest.mark.slow

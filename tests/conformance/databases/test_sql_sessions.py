@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, nullcontext, suppress
 
 import pytest
+from compiled_steps import assume_compiled
 
 from quorate import (
     Bool,
@@ -126,7 +127,7 @@ def compare(system, connect):
     kind = type("Shop", (Shop,), {"db": system, "__module__": __name__})
     waits = statements = 0
     for seed in range(12):
-        model = kind()
+        model = assume_compiled(kind())
         steps = walk(model, random.Random(seed), 40)
         # MariaDB chooses the deadlock victim itself.
         if not steps or (isinstance(system, MySQL) and any("deadlock" in step.title for step in steps)):

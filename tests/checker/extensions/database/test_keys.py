@@ -3,6 +3,7 @@
 import textwrap
 
 import pytest
+from compiled_steps import assume_compiled
 
 from quorate.data.errors import LoadError
 from quorate.language.loading.finder import find_model
@@ -48,7 +49,7 @@ def outcomes(tmp_path, db, *bodies):
     methods = (METHOD.format(client=n, body=textwrap.indent(body, " " * 8)) for n, body in enumerate(bodies, 1))
     path = tmp_path / "teams.py"
     path.write_text(MODEL.format(db=db) + textwrap.indent("".join(methods), "    "))
-    model = find_model(f"{path}:Teams")()
+    model = assume_compiled(find_model(f"{path}:Teams")())
     stack = list(model.initial_states())
     visited = set(stack)
     while stack:
