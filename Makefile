@@ -22,8 +22,11 @@ LOGGED  = >$(LOG) 2>&1 || { cat $(LOG) >&2; exit 1; }
 # The tests start hundreds of subprocesses, and without bytecode caching each would recompile every source file.
 unexport PYTHONDONTWRITEBYTECODE
 
+# pytest removes the cached proofs when it starts, so runs that overlap need separate folders.
+PYTEST_CACHE ?= .pytest_cache
+
 # One worker per available CPU, as tests/conftest.py counts them. An idle worker steals tests from the others.
-PYTEST := $(BIN)/python -m pytest -n auto --dist worksteal
+PYTEST := $(BIN)/python -m pytest -n auto --dist worksteal -o cache_dir=$(PYTEST_CACHE)
 
 # The tests of `test-both`, and of the targets that call it.
 MARKERS ?= not full

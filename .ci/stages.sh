@@ -1,8 +1,14 @@
 # The stages of .ci/run, in their order. tests/README.md describes them.
 
-# These stages mostly use one core, so two of them run at a time. Short ones are last, so both cores finish together.
-PAIRED=(lint site types protocols playground wheel mac workflows)
-REQUIRED=(demo "${PAIRED[@]}" test docs etcd released slow newest lowest)
+# Two of these stages run at a time, each on half of the cores. That is faster than one stage on all cores, because
+# every pytest worker collects all tests, and then waits for the last one.
+# The first four overlap with the installations. The others get shorter, so that both halves finish together.
+PAIRED=(
+    protocols lint site types
+    slow-checker slow-reports docs slow-conformance slow-models test playground
+    released newest wheel etcd slow-others lowest mac workflows
+)
+REQUIRED=(demo "${PAIRED[@]}")
 read -ra shards < <(sed -n 's/^SHARDS := //p' Makefile)
 OPTIONAL=(wine "${shards[@]/#/full-}")
 
@@ -12,9 +18,8 @@ PROTOCOL_TESTS=(tests/models/test_{raft_full_proof,planted_edits}.py)
 ETCD_TESTS=(tests/etcd)
 RELEASED_TESTS=(tests/released)
 
-# The stage `slow` starts pytest once per folder, and skips the subfolders that have already run. Small processes are
-# faster, because deterministic simulation and the garbage collector scan every object of a process.
-SLOW_FOLDERS=(tests/{checker/extensions/conformance,checker,conformance,models,reports} tests)
+# Deterministic simulation scans every object of its process, so its tests are faster in their own.
+SIMULATION_TESTS=tests/checker/extensions/conformance
 
 # `newest` and `lowest` also run the long cases that `make test` leaves to the second tier.
 FIRST_TIER="(not slow or demoted) and not full"
@@ -87,11 +92,14 @@ stage_wheel() {
 }
 
 stage_test() {
+    need_venv
     prepare_test
     make test
 }
 
 stage_docs() {
+    need_venv
+    prepare_test
     # If the demo has passed, compare the README with its output instead of running it again.
     [[ ! -f $scratch/demo.txt ]] || export QUORATE_DEMO_OUTPUT=$scratch/demo.txt
     make test-slow TESTS="${DOCS_TESTS[*]}"
@@ -103,20 +111,34 @@ stage_protocols() {
 }
 
 stage_etcd() {
+    need_venv
     prepare_etcd
     make test-slow TESTS="${ETCD_TESTS[*]}"
 }
 
-stage_released() { make test-slow TESTS="${RELEASED_TESTS[*]}"; }
+stage_released() {
+    need_venv
+    make test-slow TESTS="${RELEASED_TESTS[*]}"
+}
+
+# run_second_tier FOLDER [SUBFOLDER...]: run FOLDER without the subfolders, and without the tests of other stages.
+run_second_tier() {
+    local elsewhere=("${@:2}" "${DOCS_TESTS[@]}" "${PROTOCOL_TESTS[@]}" "${ETCD_TESTS[@]}" "${RELEASED_TESTS[@]}")
+    make test-slow TESTS="$1 ${elsewhere[*]/#/--ignore=}"
+}
 
 stage_slow() {
+    need_venv
     prepare_test
-    local elsewhere=("${DOCS_TESTS[@]}" "${PROTOCOL_TESTS[@]}" "${ETCD_TESTS[@]}" "${RELEASED_TESTS[@]}")
-    local folder status=0
-    for folder in "${SLOW_FOLDERS[@]}"; do
-        make test-slow TESTS="$folder ${elsewhere[*]/#/--ignore=}" || status=$?
-        elsewhere+=("$folder")
-    done
+    local status=0
+    case $1 in
+        checker)
+            run_second_tier "$SIMULATION_TESTS" || status=$?
+            run_second_tier tests/checker "$SIMULATION_TESTS"
+            ;;
+        others) run_second_tier tests tests/{checker,conformance,models,reports} ;;
+        *) run_second_tier "tests/$1" ;;
+    esac
     return "$status"
 }
 

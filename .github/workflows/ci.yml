@@ -21,7 +21,8 @@ jobs:
           - lint site types wheel workflows test
           - demo docs
           - protocols etcd released
-          - slow
+          - slow-checker slow-models
+          - slow-reports slow-conformance slow-others
           - newest lowest playground mac
     uses: ./.github/workflows/stages.yml
     with:

@@ -101,27 +101,51 @@ def test_every_stage_is_in_a_workflow_and_documented(workflow, array, repository
     assert [name for name in names if f"| `{name.removeprefix('full-')}` |" not in guide] == []
 
 
-def test_the_slow_stage_runs_every_folder_and_keeps_an_early_failure(repository):
-    script = """
+def second_tier_commands(repository, command, make="true"):
+    """Run a function of the stages without its installations. Return its exit code and the `TESTS` of each `make`."""
+    script = f"""
         set -e
         source .ci/stages.sh
-        prepare_test() { true; }
-        make() { echo "$2"; [[ $2 == "TESTS=tests "* ]]; }
-        stage_slow
+        need_venv() {{ true; }}
+        locked() {{ true; }}
+        make() {{ echo "${{2#TESTS=}}"; {make}; }}
+        {command}
     """
     ended = subprocess.run(["bash", "-c", script], cwd=repository, capture_output=True, text=True)
-    folders = [line.split()[0].removeprefix("TESTS=") for line in ended.stdout.splitlines()]
-    assert folders == stages(repository, "SLOW_FOLDERS")
-    assert folders[-1] == "tests"
-    assert ended.returncode == 1
+    return ended.returncode, [line.split() for line in ended.stdout.splitlines()]
+
+
+def all_test_files(repository):
+    return sorted(path.relative_to(repository) for path in repository.glob("tests/**/test_*.py"))
+
+
+def selected_by(words, files):
+    """Return the files that pytest collects, given the words of its command line."""
+    included = {Path(word) for word in words if word.startswith("tests")}
+    ignored = {Path(word.removeprefix("--ignore=")) for word in words if word.startswith("--ignore=")}
+    return [file for file in files if included & {file, *file.parents} and not ignored & {file, *file.parents}]
+
+
+def test_every_test_file_is_in_exactly_one_stage_of_the_second_tier(repository):
+    slow = [name.replace("-", " ") for name in stages(repository, "REQUIRED") if name.startswith("slow-")]
+    functions = [f"stage_{name}" for name in (*slow, "docs", "protocols", "etcd", "released")]
+    code, commands = second_tier_commands(repository, "; ".join(functions))
+    files = all_test_files(repository)
+    assert code == 0
+    assert sorted(file for words in commands for file in selected_by(words, files)) == files
+
+
+@pytest.mark.parametrize("failing", ["tests/checker/extensions/conformance", "tests/checker"])
+def test_a_stage_with_two_runs_of_pytest_fails_if_either_does(failing, repository):
+    code, commands = second_tier_commands(repository, "stage_slow checker", make=f'[[ $2 != "TESTS={failing} "* ]]')
+    assert code == 1
+    assert commands[-1][0] == "tests/checker"
 
 
 def test_every_test_file_is_in_exactly_one_shard(repository):
-    files = sorted(path.relative_to(repository) for path in repository.glob("tests/**/test_*.py"))
+    files = all_test_files(repository)
     covered = []
     for shard in stages(repository, "shards"):
         words = words_of(repository, "make", "--dry-run", "test-full", f"SHARD={shard}", "TESTS=")
-        included = {Path(word) for word in words if word.startswith("tests")}
-        ignored = {Path(word.removeprefix("--ignore=")) for word in words if word.startswith("--ignore=")}
-        covered += [file for file in files if included & {file, *file.parents} and not ignored & {file, *file.parents}]
+        covered += selected_by(words, files)
     assert sorted(covered) == files

@@ -201,6 +201,7 @@ def test_model_cannot_make_external_requests(chromium, address, other_origin):
     assert requested == []
 
 
+@pytest.mark.full
 def test_initial_download_is_within_size_budget():
     """Sizes are measured after gzip, because web hosts compress files that are not already archives."""
     if not SITE.exists():
