@@ -32,6 +32,7 @@ def test_known_releases_are_recorded():
         "1.1.0",
         "1.2.0",
         "1.3.0",
+        "1.4.0",
     }
 
 
