@@ -14,8 +14,6 @@ from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolve
 from quorate.compiler.build import ModelBuild
 from quorate.language.loading.finder import find_model
 
-pytestmark = pytest.mark.never_sampled
-
 COUNTING_SYMBOLS = ("quorum ", "majority of", "total ")
 TWINS_OF_AXIOMS = ["ReadWrite", "Counts", "QuorumAndCount", "Tally", "AddTwo"]
 
@@ -120,6 +118,7 @@ def answers(model, sizes, rlimit=2_000_000):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", [*TWINS_OF_AXIOMS, "paxos"])
 def test_each_axiom_follows_from_the_meaning_of_its_symbols(name):
     results = list(answers(twins(5).get(name) or find_model(name), range(1, 6)))
@@ -140,6 +139,7 @@ def test_no_larger_axiom_is_refuted(name, sizes):
     "broken_from", [pytest.param(5, marks=pytest.mark.slow), pytest.param(7, marks=pytest.mark.full)]
 )
 @pytest.mark.parametrize("name", TWINS_OF_AXIOMS)
+@pytest.mark.never_sampled
 def test_a_planted_fault_makes_an_axiom_false(name, broken_from, monkeypatch):
     twin_faults(broken_from)[name].plant(monkeypatch)
     assert any(answer == z3.sat for _, _, answer in answers(twins(broken_from)[name], range(1, broken_from + 1)))
