@@ -91,6 +91,13 @@ def test_paired_stages_overlap_without_mixing_their_output(run_ci):
     assert ended.stdout.index("== alone") > max(ended.stdout.index("left ends"), ended.stdout.index("right ends"))
 
 
+def test_paired_stages_have_separate_caches(run_ci):
+    """pytest removes the cached proofs when it starts, which would break a test of the other stage."""
+    printing = "stage_first() { printenv PYTEST_CACHE; }\nstage_last() { printenv PYTEST_CACHE; }"
+    ended, _ = run_ci(f"{STAGES}PAIRED=(first last)\n{printing}", "first", "last")
+    assert {".pytest_cache/first", ".pytest_cache/last"} <= set(ended.stdout.splitlines())
+
+
 @pytest.mark.parametrize(("workflow", "array"), [("ci.yml", "REQUIRED"), ("full.yml", "OPTIONAL")])
 def test_every_stage_is_in_a_workflow_and_documented(workflow, array, repository):
     job = yaml.safe_load((repository / ".github/workflows" / workflow).read_text())["jobs"]["stages"]
