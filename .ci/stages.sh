@@ -1,8 +1,9 @@
 # The stages of .ci/run, in their order. tests/README.md describes them.
 
-# Two of these stages run at a time, each on half of the cores. That is faster than one stage on all cores, because
-# every pytest worker collects all tests, and then waits for the last one.
-# The first four overlap with the installations. The others get shorter, so that both halves finish together.
+# Two of these stages run at a time, each on half of the cores. That is faster than one stage on all cores, where
+# every pytest worker collects all tests, and is idle at the end until the slowest worker finishes.
+# The first four run while the later stages' tools are installed. The rest are ordered roughly from longest to shortest,
+# so that no core is idle for long at the end.
 PAIRED=(
     protocols lint site types
     slow-checker slow-reports docs slow-conformance slow-models test playground
