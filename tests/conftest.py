@@ -75,6 +75,8 @@ def cache(request, tmp_path_factory) -> Iterator[Path]:
         patch.setenv("XDG_CACHE_HOME", str(home))
         # In a pull request, this would make `quorate test` compare with the target branch.
         patch.delenv("GITHUB_BASE_REF", raising=False)
+        # Options for this run, such as -vv, would change the output of the runs of pytest that tests start.
+        patch.delenv("PYTEST_ADDOPTS", raising=False)
         yield home / "quorate"
 
 
