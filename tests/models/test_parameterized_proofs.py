@@ -17,7 +17,8 @@ from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolve
 from quorate.analyses.prove.parameterized.small_instance_check import small_instances
 from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
-from quorate.data.verdict import Proved, Violated
+from quorate.data.reasons.unproved import ValuesNotCovered
+from quorate.data.verdict import Inconclusive, Proved, Violated
 from quorate.language.loading.finder import find_model
 from quorate_invariants.raft import election_safety
 from quorate_models.flexible_paxos import FlexiblePaxos
@@ -213,11 +214,19 @@ def test_a_broken_protocol_is_never_proved(model):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("given", [{"q2": 1, "q1": 4}, {"q2": 2}, {"q1": 3}, {"acceptors": 4}], ids=str)
+@pytest.mark.parametrize("given", [{"q2": 2}, {"q1": 3}, {"acceptors": 4}], ids=str)
 def test_flexible_paxos_is_proved_with_some_sizes_fixed(given):
     free = [name for name in numbers(FlexiblePaxos) if name not in given]
     result = quorate.prove(FlexiblePaxos(**given), unbounded=free, workers=1)
     assert isinstance(result.verdict, Proved)
+    assert result.scope.is_restricted
+
+
+@pytest.mark.full
+def test_flexible_paxos_with_both_quorum_sizes_fixed_is_proved_only_while_they_intersect():
+    free = [name for name in numbers(FlexiblePaxos) if name not in ("q1", "q2")]
+    result = quorate.prove(FlexiblePaxos(q1=4, q2=1), unbounded=free, workers=1)
+    assert result.verdict == Inconclusive(ValuesNotCovered(("acceptors",), ("1 <= acceptors <= 4",)))
     assert result.scope.is_restricted
 
 
