@@ -93,20 +93,23 @@ test-both: $(DEV)
 	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
 
 # The shards of the full tier. Each should take at most 30 minutes on two cores, and `others` has all remaining tests.
-SHARDS := checker conformance models solvers suites copies edits raft-full changes departures receipts planted released others
+SHARDS := checker conformance models proofs solvers suites copies edits raft-full features changes departures receipts planted released others
 shard.checker     := tests/checker
 shard.conformance := tests/conformance
+shard.proofs      := $(addprefix tests/models/test_,proofs.py parameterized_proofs.py invariant_inference.py raft_proof.py)
 shard.solvers     := $(addprefix tests/models/test_,bounded_model_checking.py second_solver.py liveness_proofs.py)
 SUITE_TESTS       := $(addprefix tests/models/test_,every_suite.py suite_vacuity.py)
 shard.copies      := tests/models/test_every_suite.py::test_copy_has_a_baseline_and_passes
 shard.suites      := $(SUITE_TESTS) --deselect=$(shard.copies)
 shard.edits       := tests/models/test_planted_edits.py
-shard.raft-full   := $(addprefix tests/models/test_,raft_full.py raft_full_proof.py)
+shard.raft-full   := tests/models/test_raft_full.py
+shard.features    := tests/models/test_raft_full_proof.py
 CHANGE_TESTS      := $(addprefix tests/models/test_raft_full_,changes.py progress.py)
 shard.departures  := tests/models/test_raft_full_changes.py::test_a_rule_of_etcd_is_a_departure
 shard.changes     := $(CHANGE_TESTS) --deselect=$(shard.departures)
 shard.receipts    := tests/models/test_receipts.py
-shard.models      := tests/models $(addprefix --ignore=,$(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(shard.raft-full) $(CHANGE_TESTS) $(shard.receipts))
+RAFT_FULL_TESTS   := $(shard.raft-full) $(shard.features) $(CHANGE_TESTS)
+shard.models      := tests/models $(addprefix --ignore=,$(shard.proofs) $(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(RAFT_FULL_TESTS) $(shard.receipts))
 shard.planted     := tests/planted
 shard.released    := tests/released
 shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted released)

@@ -17,11 +17,13 @@ jobs:
           - full-checker
           - full-conformance
           - full-models
+          - full-proofs
           - full-solvers
           - full-suites
           - full-copies
           - full-edits
           - full-raft-full
+          - full-features
           - full-changes
           - full-departures
           - full-receipts
