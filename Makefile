@@ -45,7 +45,7 @@ help:
 	@echo "make demo        verify Raft, Paxos and gossip, and draw the counterexamples of their broken variants"
 	@echo "make test        the first tier of tests, in about three minutes"
 	@echo "make test-slow   the second tier: long differential, database, browser and release tests"
-	@echo "                 the commit selects a third of the sampled cases; QUORATE_TEST_OFFSET=0, 1, 2 or all overrides it"
+	@echo "                 the commit selects a sixth of the sampled cases; QUORATE_TEST_OFFSET=0 to 5, or all, overrides it"
 	@echo "make test-both   both tiers"
 	@echo "make test-full   the full tier, which takes hours; SHARD=NAME runs one of: $(SHARDS)"
 	@echo "make test-random the random and differential tests, with many more examples and no time limit"

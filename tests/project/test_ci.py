@@ -68,7 +68,7 @@ def test_run_ends_with_the_result_of_each_stage(arguments, code, results, paired
     assert reported == results
 
 
-@pytest.mark.parametrize(("requested", "allowed"), [("", ["0", "1", "2"]), ("1", ["1"]), ("all", ["all"])])
+@pytest.mark.parametrize(("requested", "allowed"), [("", [*"012345"]), ("1", ["1"]), ("all", ["all"])])
 def test_run_prints_the_offset_that_its_stages_get(requested, allowed, run_ci, monkeypatch):
     monkeypatch.setenv("QUORATE_TEST_OFFSET", requested)
     ended, _ = run_ci(f"{STAGES}PAIRED=()\nstage_last() {{ printenv QUORATE_TEST_OFFSET; }}", "last")
@@ -78,7 +78,7 @@ def test_run_prints_the_offset_that_its_stages_get(requested, allowed, run_ci, m
 
 
 def test_run_refuses_an_invalid_offset(run_ci, monkeypatch):
-    monkeypatch.setenv("QUORATE_TEST_OFFSET", "3")
+    monkeypatch.setenv("QUORATE_TEST_OFFSET", "6")
     ended, reported = run_ci(f"{STAGES}PAIRED=()")
     assert (ended.returncode, reported) == (2, {})
 

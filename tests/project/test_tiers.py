@@ -17,7 +17,7 @@ import pytest
 
 pytestmark = [pytest.mark.slow, pytest.mark.sampled]
 
-@pytest.mark.parametrize("n", range(6))
+@pytest.mark.parametrize("n", range(12))
 def test_many(n): pass
 
 def test_single(): pass
@@ -52,7 +52,8 @@ def test_long(name): clock.append(5)
 @pytest.mark.never_demoted
 def test_kept(): clock.append(5)
 """
-MANY = {f"test_many[{n}]" for n in range(6)}
+OFFSETS = [*"012345"]
+MANY = {f"test_many[{n}]" for n in range(12)}
 SAMPLED = {*MANY, "test_single", "test_partly_protected[1]"}
 PROTECTED = {*(f"test_protected[{n}]" for n in range(3)), "test_partly_protected[0]"}
 
@@ -93,14 +94,14 @@ def test_each_sampled_case_runs_at_one_offset_and_a_protected_case_at_all(is_lis
         (tmp_path / SAMPLED_TESTS).parent.mkdir(parents=True)
         functions = re.findall(r"def (\w+)", EXAMPLES)
         (tmp_path / SAMPLED_TESTS).write_text("".join(f"test_examples.py::{name}\n" for name in functions))
-    runs = [run_pytest(offset, "-m", markers_of(repository, "test-slow"))[1] for offset in "012"]
+    runs = [run_pytest(offset, "-m", markers_of(repository, "test-slow"))[1] for offset in OFFSETS]
     counts = Counter(case for passed in runs for case in passed)
-    assert counts == dict.fromkeys(SAMPLED, 1) | dict.fromkeys(PROTECTED, 3)
-    assert [len(passed & MANY) for passed in runs] == [2, 2, 2]
+    assert counts == dict.fromkeys(SAMPLED, 1) | dict.fromkeys(PROTECTED, len(OFFSETS))
+    assert [len(passed & MANY) for passed in runs] == [2] * len(OFFSETS)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("offset", ["0", "1", "2", "all"])
+@pytest.mark.parametrize("offset", [*OFFSETS, "all"])
 def test_a_shard_has_every_sampled_case_at_every_offset(offset, run_pytest, repository):
     _, passed = run_pytest(offset, "-m", markers_of(repository, "test-full", "SHARD=others"))
     assert passed >= SAMPLED | {"test_long"}
@@ -129,7 +130,7 @@ def test_workers_use_the_printed_offset(run_pytest):
 
 @pytest.mark.slow
 def test_an_invalid_offset_is_a_usage_error(run_pytest):
-    assert run_pytest("3")[0].returncode == pytest.ExitCode.USAGE_ERROR
+    assert run_pytest("6")[0].returncode == pytest.ExitCode.USAGE_ERROR
 
 
 @pytest.mark.slow
@@ -151,7 +152,7 @@ def test_a_recorded_case_is_in_the_second_tier_at_every_offset(run_pytest, repos
     (tmp_path / RECORD).parent.mkdir(parents=True)
     write_long_cases(tmp_path, {f"test_examples.py::{name}": 5 for name in ("test_long[a b]", "test_kept", "gone")})
     assert run_pytest("0", "-m", markers_of(repository, "test"))[1] == {"test_quick", "test_kept"}
-    for offset in "012":
+    for offset in OFFSETS:
         assert run_pytest(offset, "-m", markers_of(repository, "test-slow"))[1] == {"test_long[a b]"}
 
 
@@ -172,10 +173,10 @@ def test_the_offset_changes_with_the_commit_and_is_the_same_in_a_shallow_clone(t
     monkeypatch.delenv(VARIABLE, raising=False)
     git(tmp_path, "init")
     offsets = []
-    for number in range(8):
+    for number in range(40):
         git(tmp_path, "commit", "--allow-empty", "--message", str(number))
         offsets.append(choose_offset(tmp_path))
-    assert set(offsets) == {"0", "1", "2"}
+    assert set(offsets) == set(OFFSETS)
     git(tmp_path, "clone", "--depth=1", tmp_path.as_uri(), "shallow")
     assert choose_offset(tmp_path / "shallow") == offsets[-1]
 
@@ -187,7 +188,7 @@ def test_without_a_commit_the_offset_changes_with_the_source(has_git, tmp_path, 
         monkeypatch.setenv("PATH", str(tmp_path))
     (tmp_path / "checker").mkdir()
     offsets = set()
-    for number in range(12):
+    for number in range(40):
         (tmp_path / "checker/module.py").write_text(str(number))
         offsets.add(choose_offset(tmp_path))
-    assert offsets == {"0", "1", "2"}
+    assert offsets == set(OFFSETS)

@@ -1,4 +1,4 @@
-"""The offset that selects a third of the `sampled` cases. As a script, it prints the offset for `.ci/run`."""
+"""The offset that selects a sixth of the `sampled` cases. As a script, it prints the offset for `.ci/run`."""
 
 import os
 import subprocess
@@ -7,7 +7,7 @@ import zlib
 from pathlib import Path
 
 VARIABLE = "QUORATE_TEST_OFFSET"
-INTERVAL = 3
+INTERVAL = 6
 ALL = "all"
 CHOICES = [*map(str, range(INTERVAL)), ALL]
 SOURCE_FOLDERS = ("checker", "invariants", "models", "reports", "tests")

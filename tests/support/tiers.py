@@ -81,7 +81,7 @@ def _expand_slow_after_first(items) -> None:
 
 
 def _sample(items, offset: int, named_paths: set[Path]) -> None:
-    """Keep every third `slow` case of each `sampled` function in the second tier, and mark the others `full`."""
+    """Keep every sixth `slow` case of each `sampled` function in the second tier, and mark the others `full`."""
     positions = Counter()
     for item in items:
         function = _function(item)
