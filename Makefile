@@ -93,9 +93,11 @@ test-both: $(DEV)
 	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
 
 # The shards of the full tier. Each should take at most 30 minutes on two cores, and `others` has all remaining tests.
-SHARDS := checker conformance models proofs solvers suites copies edits raft-full features changes departures receipts planted released others
+SHARDS := checker aliasing searches conformance models proofs solvers suites copies edits raft-full features changes departures receipts planted released others
 shard.checker     := tests/checker
-shard.conformance := tests/conformance
+shard.aliasing    := tests/conformance/test_aliasing.py
+shard.searches    := $(addprefix tests/conformance/test_,search_modes.py reduced_searches.py shipped_models.py interpreted_parts.py)
+shard.conformance := tests/conformance $(addprefix --ignore=,$(shard.aliasing) $(shard.searches))
 shard.proofs      := $(addprefix tests/models/test_,proofs.py parameterized_proofs.py invariant_inference.py raft_proof.py)
 shard.solvers     := $(addprefix tests/models/test_,bounded_model_checking.py second_solver.py liveness_proofs.py)
 SUITE_TESTS       := $(addprefix tests/models/test_,every_suite.py suite_vacuity.py)

@@ -15,6 +15,8 @@ jobs:
       matrix:
         stages:
           - full-checker
+          - full-aliasing
+          - full-searches
           - full-conformance
           - full-models
           - full-proofs
