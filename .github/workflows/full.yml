@@ -28,6 +28,7 @@ jobs:
           - full-features
           - full-changes
           - full-departures
+          - full-no-op
           - full-receipts
           - full-planted
           - full-released

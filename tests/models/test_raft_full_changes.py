@@ -77,6 +77,8 @@ def set_max_log(suite, name, value):
     return f"{suite[:start]}{others}, max_log = {value}{suite[end:]}"
 
 
+# The suite runs twice, and the search for larger bounds can take 15 minutes in between.
+@pytest.mark.timeout(2400)
 def test_a_no_op_on_election_is_verified_with_the_suggested_bounds(run_changed, monkeypatch):
     # A single worker needs longer than the usual limit for all the larger searches.
     monkeypatch.setattr("quorate.analyses.suite.outgrown_bounds.TOTAL_SECONDS", 900)
