@@ -7,7 +7,7 @@ from typing import Any
 
 from quorate.data.errors import DeclarationError, ParameterError
 from quorate.language.declarations import Declaration, Resolver
-from quorate.language.params import Expression, NodeCount
+from quorate.language.params import Expression, NodeCount, require_literal
 from quorate.language.type_forms.aliases import type_in_running_model
 from quorate.language.types import NodeType, Type, node_types
 
@@ -29,6 +29,7 @@ class Node(Declaration):
         self, n: int | Expression, *, symmetric: bool = True, prefix: str | None = None, data: bool | None = None
     ) -> None:
         super().__init__()
+        require_literal(symmetric=symmetric, prefix=prefix, data=data)
         count: Any = n
         if not isinstance(count, int | Expression):
             hint = "write Node(3); use an Enum class for named values"
@@ -87,6 +88,7 @@ class Party(Node):
     """
 
     def __init__(self, *, called: str | None = None) -> None:
+        require_literal(called=called)
         super().__init__(1, symmetric=False, prefix=called)
 
     def _name_count(self, name: str) -> None:
@@ -107,8 +109,3 @@ class NodeConstant:
 
     type: Declaration
     index: int
-
-    @property
-    def hint(self) -> str:
-        """The advice for a method that uses this constant. Only a running model knows the type's size."""
-        return f"write {self.type.name or 'T'}[{self.index}] inside the method"

@@ -11,7 +11,7 @@ from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Int, Option, Var
-from quorate.language.params import Expression
+from quorate.language.params import Expression, Flag
 from quorate.language.processes.declarations import Process
 from quorate.language.properties.base import Property
 from quorate.language.reserved_names import error_at
@@ -35,7 +35,7 @@ class Timer(Option):
     timer or set it to None.
     """
 
-    def __init__(self, most: int | Expression, *, init: Any = UNSET, durable: bool = False) -> None:
+    def __init__(self, most: int | Expression, *, init: Any = UNSET, durable: Flag = False) -> None:
         super().__init__(Int(0, most), init=init, durable=durable)
 
 

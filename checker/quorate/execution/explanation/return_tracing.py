@@ -12,6 +12,9 @@ from typing import Any
 from quorate.compiler.source import SourceFunction
 from quorate.execution.explanation.causes.line_budget import LineBudget, LinesExhausted
 from quorate.execution.expressions.expression_values import EvalFailure, try_eval
+from quorate.language.placeholders.reads import ResolveReads
+from quorate.language.runtime import runtime_hooks
+from quorate.language.source.bytecode import HOOKS
 from quorate.language.type_forms.aliases import EXPRESSION_FILENAME
 
 MAX_LINES = 100_000
@@ -43,8 +46,8 @@ def trace_return(function: SourceFunction, env: dict[str, Any]) -> TracedReturn 
     parameters = [*function.parameters, *function.keyword_only, *function.variadic_parameters]
     module = ast.parse(f"def __traced__({', '.join(parameters)}): pass")
     _ReportingCalls(numbers).generic_visit(tree)
-    module.body[0].body = tree.body  # type: ignore[attr-defined]
-    namespace = {**env, TRACER: tracer, "__locals__": locals, "__snapshot__": _snapshot}
+    module.body[0].body = ResolveReads().visit(tree).body  # type: ignore[attr-defined]
+    namespace = {**env, TRACER: tracer, HOOKS: runtime_hooks, "__locals__": locals, "__snapshot__": _snapshot}
     arguments = _snapshot({name: env[name] for name in parameters if name in env}).values()
     truth = None
     try:

@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import ast
+import copy
 import enum
+import functools
 from collections.abc import Iterator, KeysView, ValuesView
 from dataclasses import dataclass
+from types import CodeType
 from typing import Any
 
 from quorate.data.node_names import label_of
-from quorate.language.declarations import Declaration
-from quorate.language.model import Model
 from quorate.language.params import Expression
+from quorate.language.placeholders.reads import ResolveReads
+from quorate.language.runtime import runtime_hooks
 from quorate.language.runtime.runtime_errors import fault_from_exception
-from quorate.language.type_forms.aliases import EXPRESSION_FILENAME, aliased_type
+from quorate.language.source.bytecode import HOOKS
+from quorate.language.type_forms.aliases import EXPRESSION_FILENAME
 from quorate.language.types import Compound, Type
 from quorate.language.types.python_classes import fields_of, is_data_object
 
@@ -41,13 +45,15 @@ def try_eval(node: ast.expr, env: dict[str, Any]) -> Any:
 
 
 def evaluate(node: ast.expr, env: dict[str, Any]) -> Any:
-    expression = ast.fix_missing_locations(ast.Expression(node))
-    value = eval(compile(expression, EXPRESSION_FILENAME, "eval"), env)  # trusted: the model's own source
-    if isinstance(value, Declaration):
-        # A module-level type has values only while a model is on the stack, but the caller may iterate over it later.
-        models = (item for item in env.values() if isinstance(item, Model))
-        return next((kind for model in models if (kind := aliased_type(model, value)) is not None), value)
-    return value
+    env[HOOKS] = runtime_hooks
+    return eval(_compile_expression(node), env)  # trusted: the model's own source
+
+
+@functools.lru_cache(maxsize=1024)
+def _compile_expression(node: ast.expr) -> CodeType:
+    expression = ResolveReads().visit(ast.Expression(copy.deepcopy(node)))
+    code: CodeType = compile(ast.fix_missing_locations(expression), EXPRESSION_FILENAME, "eval")
+    return code
 
 
 def iter_bindings(generators: list[ast.comprehension], env: dict[str, Any]) -> Iterator[dict[str, Any]]:

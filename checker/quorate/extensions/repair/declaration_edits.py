@@ -29,16 +29,17 @@ def declaration_repairs(model: type[Model], faults: Container[str], observed: Co
     for name, declared in model._declarations(Declaration).items():
         if isinstance(declared, Network) and declared.form != "fifo" and declared.capacity is not None:
             yield Candidate((Edit(name, 0, "declared", FIFO_ORDER),), 3, tradeoff="keeps order")
-        if isinstance(declared, Network) and declared.loss:
+        if isinstance(declared, Network) and declared.loss is True:
             yield Candidate((Edit(name, 0, "declared", NO_LOSS),), 3, tradeoff="is sent again")
         elif (
             isinstance(declared, Network)
             and declared.form == "bag"
+            and declared.loss is False
             and declared.order == "any"
             and name not in observed
         ):
             yield Candidate((Edit(name, 0, "declared", KEEP_MESSAGES),), 3, tradeoff="is kept")
-        if isinstance(declared, Map) and "crash" in faults and not declared.durable:
+        if isinstance(declared, Map) and "crash" in faults and not declared._may_be_durable:
             yield Candidate((Edit(name, 0, "declared", DURABLE),), 2, tradeoff="is stored")
 
 

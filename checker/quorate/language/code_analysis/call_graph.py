@@ -220,7 +220,8 @@ def model_functions(model: Any) -> list[FunctionType]:
     """Return all functions of the user's that a model instance may run."""
     # A replay also runs the generator of a process.
     generators = [vars(declared).get("body") for declared in model._declared.values()]
-    return class_functions(type(model), [*generators, *(action.body for action in model._meta.actions)])
+    filters = [constraint.where for constraint in model._meta.fairness]
+    return class_functions(type(model), [*generators, *filters, *(action.body for action in model._meta.actions)])
 
 
 def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
@@ -244,7 +245,7 @@ def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
             continue
         seen[id(value)] = value
         if not isinstance(value, FunctionType):
-            for name, item in _user_attributes(value):
+            for name, item in user_attributes(value):
                 is_used = name in names or (name.startswith("__") and not isinstance(value, ModuleType))
                 (pending if is_used else unused[name]).append(item)
             pending += [*member_functions(value), *_contained_values(value)]
@@ -266,7 +267,7 @@ def is_library_function(function: FunctionType) -> bool:
     return generated_tree(function) is None and (path == "<string>" or is_library_path(path))
 
 
-def _user_attributes(value: Any) -> list[tuple[str, Any]]:
+def user_attributes(value: Any) -> list[tuple[str, Any]]:
     """Return the attributes of a module, class or other object of the user's, or none for anything else."""
     owner: Any = value if isinstance(value, type | ModuleType) else type(value)
     module = owner if isinstance(owner, ModuleType) else sys.modules.get(owner.__module__)

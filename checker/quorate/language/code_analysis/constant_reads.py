@@ -21,7 +21,9 @@ from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
+from quorate.data.errors import Diagnostic
 from quorate.language.node_declarations import Node
+from quorate.language.placeholders.declaration_tests import SilentTests
 from quorate.language.source.locations import find_class_def, is_library_module, is_library_path
 from quorate.language.source.parse_cache import parse_file
 from quorate.language.source.scopes import visible_names
@@ -39,6 +41,7 @@ class _Namespace:
 
     values: Mapping[str, Any]
     body: Sequence[ast.stmt]
+    path: str
     owner: type | None = None
     parent: _Namespace | None = None
 
@@ -98,6 +101,18 @@ class _ConstantReads:
                     return read.name
         return None
 
+    def silent_tests(self) -> list[Diagnostic]:
+        """Return an error for each test of a parameter in the classes and modules that the model reads."""
+        scopes = [statement.namespace for statement in self._statements]
+        scopes += [scope.parent for scope in self._classes if scope.parent]
+        errors = []
+        for scope in {(scope.path, scope.owner): scope for scope in scopes}.values():
+            outer = scope.parent.values if scope.parent else {}
+            tests = SilentTests(scope.path, {**outer, **scope.values})
+            tests.evaluate_all(scope.body)
+            errors += tests.errors
+        return errors
+
     def _reachable(self, roots: Sequence[_Statement]) -> dict[_Statement, None]:
         queue = list(roots)
         reached = dict.fromkeys(roots)
@@ -135,6 +150,7 @@ class ModelConstants(NamedTuple):
 
     values: list[tuple[str, int | str]]
     shared: dict[str, str | None]
+    silent_tests: list[Diagnostic]
 
 
 _CONSTANTS: WeakKeyDictionary[type, ModelConstants] = WeakKeyDictionary()
@@ -151,7 +167,7 @@ def model_constants(model: Any) -> ModelConstants:
             _class_namespace.cache_clear()
         values = [(name, value if isinstance(value, int) else _as_text(value)) for name, value in reads.constants()]
         shared = {name: reads.shared_constant(declared) for name, declared in model._declarations(Node).items()}
-        _CONSTANTS[model] = ModelConstants(values, shared)
+        _CONSTANTS[model] = ModelConstants(values, shared, reads.silent_tests())
     return _CONSTANTS[model]
 
 
@@ -272,7 +288,7 @@ def _code_of(value: Any) -> Iterator[_Statement]:
 
 
 def _module_namespace(values: Mapping[str, Any], path: str) -> _Namespace:
-    return _Namespace(values, parse_file(path).tree.body)
+    return _Namespace(values, parse_file(path).tree.body, path)
 
 
 @functools.cache
@@ -292,7 +308,7 @@ def _class_namespace(cls: type) -> _Namespace | None:
     fields = field_names(cls) if is_data_class(cls) else ()
     written = {name for statement in node.body for name in _bound_names(statement)}.difference(fields)
     attributes = {name: value for name, value in vars(cls).items() if name in written}
-    return _Namespace(attributes, node.body, cls, _module_namespace(values, path))
+    return _Namespace(attributes, node.body, path, cls, _module_namespace(values, path))
 
 
 @functools.lru_cache(maxsize=4096)

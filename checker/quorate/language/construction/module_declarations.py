@@ -17,13 +17,13 @@ from quorate.language.actions import ActionDeclaration
 from quorate.language.code_analysis.call_graph import named_functions
 from quorate.language.code_analysis.constant_reads import is_assigned_in
 from quorate.language.declarations import Declaration, Record, RecordConstant, Var
-from quorate.language.node_declarations import Node
+from quorate.language.node_declarations import Node, NodeConstant
 from quorate.language.parameter_assumptions import Assume
 from quorate.language.params import Expression, Param
+from quorate.language.placeholders.reads import PlaceholderReads
 from quorate.language.properties.base import Property
 from quorate.language.python_types import find_class_records, root_declarations, with_parts
 from quorate.language.source.locations import is_library_module
-from quorate.language.source.parse_cache import referenced_names
 from quorate.language.types.python_classes import fields_of, is_data_object
 
 _ADOPTED_TYPES: WeakSet[Declaration] = WeakSet()
@@ -32,9 +32,9 @@ _ADOPTED_TYPES: WeakSet[Declaration] = WeakSet()
 def adopt_module_declarations(model: Any) -> None:
     """Make the module-level types and parameters that a model class uses its attributes."""
     own_nodes = [name for name, value in vars(model).items() if isinstance(value, Node)]
-    used_names = _global_names(model)
-    _adopt_mentioned_types(model, used_names)
-    _adopt_remaining(model, used_names)
+    read = _read_placeholders(model)
+    _adopt_mentioned_types(model, read)
+    _adopt_remaining(model, read)
     # Lanes and proofs follow the order in which the node types were declared, which is the module's first.
     adopted = [name for name, value in vars(model).items() if isinstance(value, Node) and name not in own_nodes]
     positions = {id(value): position for position, value in enumerate(_module_values(model.__module__).values())}
@@ -45,13 +45,14 @@ def adopt_module_declarations(model: Any) -> None:
         setattr(model, name, declared)
 
 
-def _global_names(model: Any) -> set[str]:
-    """Return the names in the code of a class's own functions, or none if its module declares nothing outside it."""
-    declared = _module_values(model.__module__).items()
-    if not any(isinstance(value, Declaration | Expression) and _is_open(model, name) for name, value in declared):
-        return set()
-    functions = named_functions(model, vars(model).values())
-    return {name for function in functions for name in referenced_names(function.__code__)}
+def _read_placeholders(model: Any) -> list[Any]:
+    """Return the placeholders that a class's own functions may read, and the type of each named record or node."""
+    # A process is a declaration, which keeps its method as `body`.
+    members = list(vars(model).values())
+    members += [vars(member).get("body") for member in members if isinstance(member, Declaration)]
+    read = PlaceholderReads(model, named_functions(model, members)).placeholders
+    constants = (value for value in read if isinstance(value, RecordConstant | NodeConstant))
+    return [*read, *(value.record if isinstance(value, RecordConstant) else value.type for value in constants)]
 
 
 def _is_open(model: Any, name: str) -> bool:
@@ -60,7 +61,7 @@ def _is_open(model: Any, name: str) -> bool:
     return not hasattr(model, name) or (isinstance(attribute, Node) and attribute.keeps_default_names)
 
 
-def _adopt_mentioned_types(model: Any, used_names: set[str]) -> None:
+def _adopt_mentioned_types(model: Any, read: list[Any]) -> None:
     """Adopt the types in the fields of the model's dataclasses, and those that its code names."""
     records = find_class_records(model)
     in_fields = set(map(id, with_parts(records)))
@@ -71,7 +72,7 @@ def _adopt_mentioned_types(model: Any, used_names: set[str]) -> None:
                 continue
             # An alias of another model's type, as in a refinement mapping, stays that model's.
             is_free = declared.name is None or declared in _ADOPTED_TYPES
-            is_used = name in used_names or declared in in_variables
+            is_used = declared in read or declared in in_variables
             is_available = _is_open(model, name) and getattr(model, name, declared) is declared
             if (id(declared) in in_fields or (is_free and is_used)) and is_available:
                 _ADOPTED_TYPES.add(declared)
@@ -93,11 +94,12 @@ def _types_of_variables(model: Any) -> set[Declaration]:
     return {kind for kind in held if isinstance(kind, Record) or (isinstance(kind, Node) and uses[kind] > 1)}
 
 
-def _adopt_remaining(model: Any, used_names: set[str]) -> None:
+def _adopt_remaining(model: Any, read: list[Any]) -> None:
     """Adopt the other node types and parameters in the model's declarations, and the parameters that its code names."""
     members = list(vars(model).values())
-    named = [value for name, value in _module_values(model.__module__).items() if name in used_names]
-    used = _nodes_and_expressions([*members, *(value for value in named if isinstance(value, Expression))])
+    used = _nodes_and_expressions(
+        [*members, *(value for value in read if isinstance(value, Expression | RecordConstant))]
+    )
     missing = [declared for declared in used if declared.name is None or not hasattr(model, declared.name)]
     for name, declared in _module_bindings(model, missing):
         if hasattr(model, declared.name or name):

@@ -81,7 +81,7 @@ class PausedTimers:
         declared = self.example._declared[name]
         message = f"the handwritten {TICK} cannot pause {name} while its node is down"
         is_action = any(action.name == TICK for action in self.example._meta.actions)
-        if declared.durable or declared.init is not None or not is_action:
+        if declared._may_be_durable or declared.init is not None or not is_action:
             hint = f"leave {name} to the generated {TICK}; a subclass can extend that by calling super().{TICK}()"
             raise error_at(self.model, "Q019", message, TICK, hint)
         is_running = any_timer_of_node(timer_templates.is_running, load("self", name), self.depths[name])

@@ -82,6 +82,9 @@ class ObjectStep:
     def visible_type(self, kind: Type) -> Any:
         return object_type(kind)
 
+    def visible_value(self, kind: Type, value: Any) -> Any:
+        return builder_for(kind).build(value)
+
     def arguments(self, action: Action, values: Mapping[str, Any]) -> dict[str, Any]:
         """Return the objects for the arguments of a step."""
         kinds = action.arg_types

@@ -13,6 +13,7 @@ from quorate.data.errors import DeclarationError
 from quorate.language.actions import Fairness, validate_fairness
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Resolver, as_declaration
+from quorate.language.params import Flag
 from quorate.language.types import Type
 
 DONE = "done"
@@ -33,7 +34,7 @@ def make_label_enum(name: str, labels: tuple[str, ...]) -> Any:
 class Process(Declaration):
     """A sequential process: a state variable with each node's program counter, and one step per yield point."""
 
-    def __init__(self, body: FunctionType, arguments: Mapping[str, Any], fair: Fairness, *, durable: bool) -> None:
+    def __init__(self, body: FunctionType, arguments: Mapping[str, Any], fair: Fairness, *, durable: Flag) -> None:
         if inspect.iscoroutinefunction(body) or inspect.isasyncgenfunction(body):
             hint = "write def, and a yield where the code awaits"
             raise DeclarationError("Q610", f"{body.__name__} is async, but a process must be a plain generator", hint)
@@ -65,7 +66,7 @@ class Process(Declaration):
 
 
 def process(
-    method: Callable[..., Any] | None = None, /, *, fair: Fairness = None, durable: bool = False, **arguments: Any
+    method: Callable[..., Any] | None = None, /, *, fair: Fairness = None, durable: Flag = False, **arguments: Any
 ) -> Any:
     """Declare a sequential process: a generator method that pauses at each `yield`, run by the node in its argument.
 

@@ -110,6 +110,10 @@ class Interpreter:
         """Return what a method sees in place of a named type."""
         return kind
 
+    def visible_value(self, kind: Type, value: Any) -> Any:
+        """Return what a method sees in place of a constant of the type `kind`."""
+        return value
+
     def read(self, view: Any, declared: Declaration) -> Any:
         """Return a variable's value or a named type's resolved type. Called by `Declaration.__get__`."""
         name = declared.name or ""

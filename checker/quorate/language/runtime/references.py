@@ -10,15 +10,14 @@ and `compiler/lowering/references.py` gives it to compiled code.
 from __future__ import annotations
 
 import ast
-import sys
 from collections.abc import Iterator, Mapping
 from types import CodeType, FunctionType
 from typing import Any
-from weakref import WeakKeyDictionary, WeakSet
+from weakref import WeakKeyDictionary
 
-from quorate.language.code_analysis.call_graph import CallGraph, definition_tree, function_tree, model_functions
+from quorate.language.code_analysis.call_graph import CallGraph, function_tree
 from quorate.language.code_analysis.members import member_functions
-from quorate.language.source.bytecode import HOOKS, call_hook, instrument, matches_source, written_code
+from quorate.language.source.bytecode import call_hook, written_code
 from quorate.language.source.writes import own_write
 from quorate.language.transform.generated_functions import generated_tree
 
@@ -27,36 +26,6 @@ DISPLAYS = (ast.List, ast.Set, ast.Dict, *COMPREHENSIONS)
 CONSTRUCTORS = ("Counter", "defaultdict", "deque", "dict", "frozenset", "list", "set", "sorted", "tuple")
 
 _REFERENCE_NAMES: WeakKeyDictionary[FunctionType, frozenset[str]] = WeakKeyDictionary()
-_PREPARED_MODELS: WeakSet[type] = WeakSet()
-
-
-def prepare_references(model: Any) -> None:
-    """Instrument the functions of a model instance that have references, once per class."""
-    cls = type(model)
-    if cls in _PREPARED_MODELS:
-        return
-    _PREPARED_MODELS.add(cls)
-    for function in model_functions(model):
-        if written_code(function) is not function.__code__:
-            # The function may come from another process, without its module.
-            _install_hooks(function)
-        elif reference_names(function, cls):
-            instrument_function(function, cls)
-
-
-def instrument_function(function: FunctionType, model: Any, *others: ast.NodeTransformer) -> None:
-    """Give a function's references their meaning, after the `others` have transformed its syntax."""
-    tree = definition_tree(function)
-    # The compiler reports a file that was edited after its import.
-    if tree is not None and (generated_tree(function) or matches_source(function, sys.flags.optimize)):
-        _install_hooks(function)
-        instrument(function, tree, [*others, _Dereferencer(reference_names(function, model))])
-
-
-def _install_hooks(function: FunctionType) -> None:
-    from quorate.language.runtime import runtime_hooks
-
-    function.__globals__[HOOKS] = runtime_hooks
 
 
 def reference_names(function: FunctionType, model: Any) -> frozenset[str]:
@@ -187,7 +156,7 @@ def _is_new_collection(value: ast.expr) -> bool:
     return isinstance(value, (*DISPLAYS, ast.BinOp))
 
 
-class _Dereferencer(ast.NodeTransformer):
+class Dereferencer(ast.NodeTransformer):
     """A transformer that makes each use of a reference read the present value of its object."""
 
     def __init__(self, references: frozenset[str]) -> None:
@@ -208,7 +177,7 @@ class _Dereferencer(ast.NodeTransformer):
     def visit_Lambda(self, node: ast.Lambda) -> ast.AST:
         parameters = {part.arg for part in ast.walk(node.args) if isinstance(part, ast.arg)}
         node.args = self.visit(node.args)
-        node.body = _Dereferencer(self.references - parameters).visit(node.body)
+        node.body = Dereferencer(self.references - parameters).visit(node.body)
         return node
 
     def generic_visit(self, node: ast.AST) -> ast.AST:
@@ -219,7 +188,7 @@ class _Dereferencer(ast.NodeTransformer):
         iterable = self.visit(first.iter)
         first.iter = ast.Constant(None)
         targets = [part for clause in node.generators for part in ast.walk(clause.target)]
-        inner = _Dereferencer(self.references - {part.id for part in targets if isinstance(part, ast.Name)})
+        inner = Dereferencer(self.references - {part.id for part in targets if isinstance(part, ast.Name)})
         ast.NodeTransformer.generic_visit(inner, node)
         first.iter = iterable
         return node

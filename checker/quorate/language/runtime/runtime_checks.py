@@ -9,13 +9,12 @@ from __future__ import annotations
 import ast
 import copy
 import inspect
-from types import CodeType, FunctionType
+from types import FunctionType
 from typing import Any
-from weakref import WeakSet
 
 from quorate.language.code_analysis.call_graph import definition_tree, named_functions
 from quorate.language.python_types import data_members
-from quorate.language.runtime.references import instrument_function
+from quorate.language.runtime.instrumentation import RUNTIME_CHECKS, instrument_function
 from quorate.language.source.bytecode import call_hook
 from quorate.language.source.scopes import is_local, nonlocal_value
 
@@ -39,13 +38,14 @@ READ_ONLY_CALLS = {
 }
 UNORDERED_CONSUMERS = ("all", "any", "frozenset", "len", "max", "min", "set", "sorted", "sum")
 
-_CHECKED_CODE: WeakSet[CodeType] = WeakSet()
-
 
 def add_runtime_checks(function: FunctionType, model: Any, *, is_predicate: bool) -> None:
     """Instrument a function of a model class. The result of a predicate is tested for truth."""
-    instrument_function(function, model, _PickSources(function, model), _RuntimeChecks(is_predicate=is_predicate))
-    _CHECKED_CODE.add(function.__code__)
+
+    def checks(function: FunctionType, model: Any) -> list[ast.NodeTransformer]:
+        return [_PickSources(function, model), _RuntimeChecks(is_predicate=is_predicate)]
+
+    instrument_function(function, model, checks)
 
 
 def prepare_picks(root: Any, model: Any) -> None:
@@ -54,7 +54,7 @@ def prepare_picks(root: Any, model: Any) -> None:
     nodes = (node for function in functions for node in ast.walk(definition_tree(function) or ast.Pass()))
     if any(_is_pick_syntax(node) or _is_set_syntax(node) for node in nodes):
         for function in functions:
-            if function.__code__ not in _CHECKED_CODE:
+            if function.__code__ not in RUNTIME_CHECKS:
                 add_runtime_checks(function, model, is_predicate=False)
 
 

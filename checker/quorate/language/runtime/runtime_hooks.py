@@ -10,7 +10,7 @@ from collections import Counter, OrderedDict, deque
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, Set, ValuesView
 from itertools import combinations, combinations_with_replacement, permutations, product
 from numbers import Real
-from types import BuiltinFunctionType, FunctionType, GeneratorType, MethodType
+from types import BuiltinFunctionType, FunctionType, GeneratorType, MethodType, SimpleNamespace
 from typing import Any
 
 from quorate.host.step_polling import tick
@@ -18,6 +18,7 @@ from quorate.language.objects import containers
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.declared_types import object_type
 from quorate.language.objects.sharing import walk_objects
+from quorate.language.placeholders.values import read_constant as read_constant
 from quorate.language.python_types import enum_classes
 from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
 from quorate.language.source.writes import MUTATING_METHODS
@@ -53,6 +54,11 @@ def dereference(value: Any, name: str) -> Any:
                 present.require_present(name)
                 return present.read()._at(present)
     return value
+
+
+def boxed(value: Any) -> SimpleNamespace:
+    """Give a value a dotted name, which a pattern can contain."""
+    return SimpleNamespace(value=value)
 
 
 # -- loops

@@ -95,7 +95,7 @@ def _generate_twin(model: Any, name: str, network: str, method: str, messages: t
 
 
 def without_idle_twins(model: Any, actions: list[Action]) -> list[Action]:
-    """Drop the twins for a network that an `order` parameter has made a set, which duplicates messages by itself.
+    """Drop the twins for a network that a parameter has made a set, or whose duplicates it has turned off.
 
     Raises LoadError if a twin could take its message from another network.
     """

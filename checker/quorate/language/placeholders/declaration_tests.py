@@ -1,0 +1,184 @@
+"""Rejection of the tests of a parameter that call none of its methods: `is`, `match`, and lookups by hash.
+
+A parameter raises an error for any other test (`params.py`). These are found in the source of the class bodies and
+modules that a model reads, and of the functions that they call.
+"""
+
+from __future__ import annotations
+
+import ast
+import inspect
+from collections import ChainMap
+from collections.abc import Iterable, Mapping, Sequence
+from types import FunctionType
+from typing import Any
+
+from quorate.data.errors import Diagnostic
+from quorate.language.code_analysis.call_graph import definition_tree, is_library_function
+from quorate.language.declarations import RecordConstant
+from quorate.language.params import Bound, Expression, Param, untestable_error
+from quorate.language.placeholders.values import parts_of, placeholders_in
+from quorate.language.source.locations import node_span
+from quorate.language.source.scopes import visible_names
+
+_LOOKUP_METHODS = ("get", "pop", "setdefault", "discard", "__contains__")
+_COMPUTED = Param(0)
+"""A stand-in for a parameter, or an expression over one, that no module or class has a name for."""
+
+
+class SilentTests:
+    """The `errors` in some statements of the file `path`, whose outer names have the `values`.
+
+    The analysis ignores control flow. It evaluates each expression to a list of the values that it is known to take.
+    """
+
+    def __init__(self, path: str, values: Mapping[str, Any], callers: tuple[FunctionType, ...] = ()) -> None:
+        self.errors: list[Diagnostic] = []
+        self._path = path
+        self._values = values
+        self._callers = callers
+        self._locals: ChainMap[str, list[Any]] = ChainMap()
+        self._results: list[Any] = []
+
+    def evaluate_all(self, nodes: Iterable[ast.AST]) -> list[Any]:
+        values = (value for node in nodes for value in self._evaluate(node))
+        return list({id(value): value for value in values}.values())
+
+    def _evaluate(self, node: ast.AST) -> list[Any]:
+        match node:
+            case ast.Name(name) if name in self._locals:
+                return self._locals[name]
+            case ast.Name(name) if name in self._values:
+                return [self._values[name]]
+            case ast.Attribute(owner, name):
+                return [_attribute(value, name) for value in self._evaluate(owner)]
+            case ast.Subscript(table, key):
+                return self._look_up(node, self._evaluate(table), key)
+            case ast.Tuple(items) | ast.List(items) | ast.Set(items):
+                return [tuple(map(self._evaluate_item, items))]
+            case ast.BinOp() | ast.UnaryOp() | ast.BoolOp() | ast.IfExp():
+                return self.evaluate_all(ast.iter_child_nodes(node))
+            case ast.Call():
+                return self._call(node)
+        self._execute(node)
+        return []
+
+    def _evaluate_item(self, node: ast.expr) -> Any:
+        return max(self._evaluate(node), key=_has_parameter, default=None)
+
+    def _execute(self, node: ast.AST) -> None:
+        """Record the bindings and the tests of a node that has no known value."""
+        match node:
+            case ast.FunctionDef():
+                self.evaluate_all([*node.decorator_list, node.args])
+            case ast.Lambda() | ast.Assert():
+                pass
+            case ast.ClassDef() if not self._callers:
+                pass  # The caller analyzes each class that the model reads, with the values of its attributes.
+            case ast.Assign([target], value) | ast.AnnAssign(target, _, ast.expr() as value):
+                values = self._evaluate(value)
+                # A module or a class has its actual values.
+                if self._callers:
+                    self._bind(target, values)
+            case ast.For(target, source, rest) | ast.comprehension(target, source, rest):
+                self._bind(target, [part for value in self._evaluate(source) for part in _elements(value)])
+                self.evaluate_all(rest)
+            case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
+                self._locals = self._locals.new_child()
+                self.evaluate_all([*node.generators, *ast.iter_child_nodes(node)])
+                self._locals = self._locals.parents
+            case ast.Return(ast.expr() as value):
+                self._results += self._evaluate(value)
+            case ast.Match(subject, cases):
+                self._reject(subject, self._evaluate(subject))
+                self.evaluate_all(cases)
+            case ast.Compare(left, operators, rights):
+                for first, operator, second in zip([left, *rights], operators, rights, strict=False):
+                    self._compare(node, first, operator, second)
+            case _:
+                self.evaluate_all(ast.iter_child_nodes(node))
+
+    def _bind(self, target: ast.expr, values: list[Any]) -> None:
+        if isinstance(target, ast.Name):
+            self._locals[target.id] = [*self._locals.maps[0].get(target.id, ()), *values]
+        for position, part in enumerate(getattr(target, "elts", ())):
+            self._bind(part, [item for value in values for item in _elements(value)[position : position + 1]])
+
+    def _compare(self, node: ast.Compare, left: ast.expr, operator: ast.cmpop, right: ast.expr) -> None:
+        firsts = self._evaluate(left)
+        seconds = self._evaluate(right)
+        if isinstance(operator, ast.In | ast.NotIn):
+            seconds = [_elements(value) for value in seconds]
+        # No parameter is None, so that test has the right answer.
+        if not any(isinstance(side, ast.Constant) and side.value is None for side in (left, right)):
+            self._reject(node, [*firsts, *seconds])
+
+    def _look_up(self, node: ast.expr, tables: list[Any], key: ast.expr) -> list[Any]:
+        keys = self._evaluate(key)
+        self._reject(node, [*keys, *(list(table) for table in tables if isinstance(table, Mapping))])
+        keys = [key.value] if isinstance(key, ast.Constant) else keys
+        entries = (table.items() if isinstance(table, Mapping) else enumerate(parts_of(table)) for table in tables)
+        return [item for pairs in entries for index, item in pairs if not keys or index in keys]
+
+    def _call(self, node: ast.Call) -> list[Any]:
+        arguments = [self._evaluate(argument) for argument in node.args]
+        keywords = {keyword.arg or "": self._evaluate(keyword.value) for keyword in node.keywords}
+        match node.func:
+            case ast.Attribute(table, name) if name in _LOOKUP_METHODS and arguments:
+                return self._look_up(node, self._evaluate(table), node.args[0])
+            case ast.Attribute(table, "items" | "values" as name):
+                return [list(getattr(value, name)()) for value in self._evaluate(table) if isinstance(value, Mapping)]
+            case ast.Name("isinstance") if not any(map(_is_parameter_class, arguments[-1])):
+                self._reject(node, [value for value in arguments[0] if isinstance(value, Expression)])
+            case ast.Name("type" | "str" | "repr") if len(arguments) == 1:
+                return [value for value in arguments[0] if isinstance(value, Expression)]
+        results: list[Any] = []
+        for callee in self._evaluate(node.func):
+            if _is_parameter_class(callee):
+                results.append(_COMPUTED)
+            elif isinstance(function := getattr(callee, "__func__", callee), FunctionType):
+                results += self._enter(function, arguments, keywords)
+        return results
+
+    def _enter(self, function: FunctionType, arguments: Sequence[Any], keywords: Mapping[str, Any]) -> list[Any]:
+        tree = None if is_library_function(function) or function in self._callers else definition_tree(function)
+        if tree is None:
+            return []
+        code = function.__code__
+        callee = SilentTests(code.co_filename, visible_names(function), (*self._callers, function))
+        parameters = inspect.signature(function, follow_wrapped=False).parameters
+        positional = [name for name in parameters if name not in ("self", "cls")]
+        callee._locals.update({name: [] for name in (*code.co_varnames, *code.co_cellvars)})
+        callee._locals.update({name: [parameter.default] for name, parameter in parameters.items()})
+        callee._locals.update(zip(positional, arguments, strict=False), **keywords)
+        callee.evaluate_all(tree.body)
+        self.errors += callee.errors
+        return callee._results
+
+    def _reject(self, node: ast.expr, values: list[Any]) -> None:
+        if _has_parameter(values):
+            error = untestable_error()
+            self.errors.append(Diagnostic(error.code, str(error), node_span(node, self._path), error.hint))
+
+
+def _attribute(owner: Any, name: str) -> Any:
+    # The `name` of a parameter is easily taken for that of its enum member.
+    if isinstance(owner, Expression) and name == "name":
+        return owner
+    is_named_tuple = isinstance(owner, tuple) and name in getattr(owner, "_fields", ())
+    return getattr(owner, name) if is_named_tuple else inspect.getattr_static(owner, name, None)
+
+
+def _elements(value: Any) -> list[Any]:
+    return list(value if isinstance(value, Mapping) else parts_of(value))
+
+
+def _has_parameter(value: Any) -> bool:
+    return any(
+        _has_parameter(part.fields) if isinstance(part, RecordConstant) else isinstance(part, Expression)
+        for part in placeholders_in(value)
+    )
+
+
+def _is_parameter_class(value: Any) -> bool:
+    return value is Param or value is Bound
