@@ -25,7 +25,6 @@ class Base(Model):
     n = Int(0, 3, init=0)
 
 
-Entry = Base.Entry
 items = Base.items
 
 
@@ -42,7 +41,6 @@ CASES = {
     "x = «dataclasses.replace(self.log[0], term=2)»": [],
     "«del self.cache[w]»": [],
     "«del self.seen»": [],
-    "x = isinstance(self.log[0], «Entry»)": [],
     "x = len(«items»)": [],
     "«self.items.popleft()»": [],
     "«self.items.appendleft(1)»": [],

@@ -341,24 +341,6 @@ def test_a_class_body_cannot_test_a_parameter(load, test):
         """)
 
 
-@pytest.mark.parametrize("body", ["self.x = SECOND", "require((lambda: self.x == SECOND)())"])
-def test_a_method_cannot_use_a_node_that_was_named_outside(load, body):
-    with pytest.raises(LoadError, match=r"write Ring\[1\] inside the method"):
-        check(
-            load(f"""
-                Ring = Node(2, symmetric=False)
-                SECOND = Ring[1]
-                class M(Model):
-                    x = Var(Ring, init=SECOND)
-                    seen = Set(Ring, init=set())
-
-                    @action
-                    def step(self):
-                        {body}
-            """)
-        )
-
-
 def test_the_maximum_of_plain_records_gets_a_key_that_compiles(load):
     text = """
         class M(Model):

@@ -12,7 +12,7 @@ from typing import Any
 from quorate.compiler.source import SourceFunction
 from quorate.execution.explanation.causes.line_budget import LineBudget, LinesExhausted
 from quorate.execution.expressions.expression_values import EvalFailure, try_eval
-from quorate.language.placeholders.reads import ResolveReads
+from quorate.language.code_analysis.placeholder_reads import ResolveReads
 from quorate.language.runtime import runtime_hooks
 from quorate.language.source.bytecode import HOOKS
 from quorate.language.type_forms.aliases import EXPRESSION_FILENAME

@@ -12,8 +12,8 @@ from types import CodeType
 from typing import Any
 
 from quorate.data.node_names import label_of
+from quorate.language.code_analysis.placeholder_reads import ResolveReads
 from quorate.language.params import Expression
-from quorate.language.placeholders.reads import ResolveReads
 from quorate.language.runtime import runtime_hooks
 from quorate.language.runtime.runtime_errors import fault_from_exception
 from quorate.language.source.bytecode import HOOKS

@@ -22,8 +22,8 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from quorate.data.errors import Diagnostic
+from quorate.language.code_analysis.parameter_tests import SilentTests
 from quorate.language.node_declarations import Node
-from quorate.language.placeholders.declaration_tests import SilentTests
 from quorate.language.source.locations import find_class_def, is_library_module, is_library_path
 from quorate.language.source.parse_cache import parse_file
 from quorate.language.source.scopes import visible_names

@@ -16,11 +16,11 @@ from weakref import WeakSet
 from quorate.language.actions import ActionDeclaration
 from quorate.language.code_analysis.call_graph import named_functions
 from quorate.language.code_analysis.constant_reads import is_assigned_in
+from quorate.language.code_analysis.placeholder_reads import PlaceholderReads
 from quorate.language.declarations import Declaration, Record, RecordConstant, Var
 from quorate.language.node_declarations import Node, NodeConstant
 from quorate.language.parameter_assumptions import Assume
 from quorate.language.params import Expression, Param
-from quorate.language.placeholders.reads import PlaceholderReads
 from quorate.language.properties.base import Property
 from quorate.language.python_types import find_class_records, root_declarations, with_parts
 from quorate.language.source.locations import is_library_module

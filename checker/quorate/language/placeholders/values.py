@@ -11,7 +11,7 @@ from quorate.data.errors import DeclarationError
 from quorate.language.declarations import Declaration, RecordConstant
 from quorate.language.node_declarations import NodeConstant, Party
 from quorate.language.params import Expression, NodeCount, parameters_in
-from quorate.language.runtime.class_constants import resolve_constant
+from quorate.language.placeholders.class_constants import resolve_constant
 from quorate.language.type_forms.aliases import aliased_type, calling_model
 from quorate.language.types import Compound, RecordType, UnionType, as_pattern_class
 from quorate.language.types.python_classes import fields_of, is_data_object

@@ -10,7 +10,7 @@ from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
 from quorate.language.code_analysis.call_graph import definition_tree, model_functions
-from quorate.language.placeholders.reads import PlaceholderReads, ResolveReads
+from quorate.language.code_analysis.placeholder_reads import PlaceholderReads, ResolveReads
 from quorate.language.runtime.references import Dereferencer, reference_names
 from quorate.language.source.bytecode import HOOKS, instrument, matches_source, written_code
 from quorate.language.transform.generated_functions import generated_tree

@@ -21,8 +21,8 @@ from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.declarations import Declaration
 from quorate.language.display_hints import recorded_step_title, recorded_title_parts
 from quorate.language.late_messages import guard_span
+from quorate.language.placeholders.class_constants import resolve_constant
 from quorate.language.reserved_names import error_at
-from quorate.language.runtime.class_constants import resolve_constant
 from quorate.language.runtime.picks import (
     PickedArguments,
     PickTape,

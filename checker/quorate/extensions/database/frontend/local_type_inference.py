@@ -72,7 +72,7 @@ class LocalTypeInferrer:
         kinds = [self.infer(node) for node in nodes]
         ranges = [(kind.lo, kind.hi) for kind in kinds if isinstance(kind, Int)]
         if len(ranges) == len(kinds) and all(isinstance(bound, int) for pair in ranges for bound in pair):
-            return Int(min(lo for lo, _ in ranges), max(hi for _, hi in ranges))  # type: ignore[type-var]
+            return Int(min(lo for lo, _ in ranges), max(hi for _, hi in ranges))
         return kinds[0] if all(_is_same_type(kinds[0], kind) for kind in kinds) else None
 
     def eval_annotation(self, node: ast.expr) -> Declaration | None:
