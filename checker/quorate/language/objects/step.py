@@ -16,6 +16,7 @@ from quorate.language.objects.builders import Builder, Entries, MapBuilder, buil
 from quorate.language.objects.cells import immutable_depth
 from quorate.language.objects.declared_types import object_type
 from quorate.language.types import UNSET, ModelFault, NetworkType, Type
+from quorate.language.types.networks import ComparableNetwork
 
 
 def variable_builders(model: Any) -> dict[str, Builder]:
@@ -118,7 +119,7 @@ class ObjectStep:
         return changed
 
 
-class _PlainNetwork:
+class _PlainNetwork(ComparableNetwork):
     """A network during a step. Sending and reading copy a message, as a real network does."""
 
     def __init__(self, kind: NetworkType, read: Callable[[], Any]) -> None:
@@ -156,8 +157,8 @@ class _PlainNetwork:
     def __len__(self) -> int:
         return len(self._read())
 
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, _PlainNetwork) and bool(self._read() == other._read())
+    def _current(self) -> Any:
+        return self._read()
 
     def __hash__(self) -> int:
         return hash(self._read())

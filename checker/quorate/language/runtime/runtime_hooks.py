@@ -33,6 +33,7 @@ from quorate.language.types import (
     Type,
     untyped_sort_key,
 )
+from quorate.language.types.networks import ComparableNetwork
 from quorate.language.types.python_classes import is_data_object, is_mutable_class
 from quorate.language.types.record_objects import RecordObject
 from quorate.language.types.records import as_pattern_class
@@ -375,7 +376,9 @@ def condition(value: Any) -> Any:
 def equal(left: Any, right: Any) -> Any:
     """Evaluate `left == right`. Raise ModelFault if the values are of kinds that are never equal."""
     if _are_unrelated(left, right):
-        raise ModelFault("type", f"cannot compare {_kind_of(left)} with {_kind_of(right)}: they are never equal")
+        has_iterator = isinstance(left, Iterator) or isinstance(right, Iterator)
+        advice = "pass the iterator to set or list first" if has_iterator else "they are never equal"
+        raise ModelFault("type", f"cannot compare {_kind_of(left)} with {_kind_of(right)}: {advice}")
     if {type(left), type(right)} == {list, tuple}:
         raise ModelFault("type", "a list never equals a tuple in Python")
     for member, text in (left, right), (right, left):
@@ -384,7 +387,8 @@ def equal(left: Any, right: Any) -> Any:
     if type(left) is type(right) is tuple and len(left) == len(right):
         # As in Python, the first difference ends the comparison.
         return all(map(equal, left, right))
-    return left == right
+    # A `Seq` or a `Bag` would answer False without deferring to the network.
+    return right == left if isinstance(right, ComparableNetwork) else left == right
 
 
 def _is_misspelled(text: str, kind: Any) -> bool:
@@ -458,6 +462,8 @@ def _kind_of(value: Any) -> str | None:
             return "a sequence"
         case RecordValue():
             return "a sequence" if value._type.is_tuple else "a record"
+        case Iterator():
+            return "an iterator"
         case FunctionType() | MethodType():
             return "a function"
         case type() | Type():
