@@ -11,7 +11,7 @@ from quorate.compiler import ir
 from quorate.compiler.check_temporal_formulas import boolean_operator_errors
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.ir_walk import write_set
-from quorate.compiler.redeclared_types import stale_receiver_errors
+from quorate.compiler.redeclared_types import resized_type_errors, stale_receiver_errors
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Diagnostic, Span, did_you_mean
 from quorate.language.actions import Action
@@ -111,6 +111,7 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
             problem = f"the fairness of {constraint.actions[0]} depends on a history variable"
             yield Diagnostic("Q507", problem, declaration_span(model, "fairness"), "only lemmas may read history")
     yield from stale_receiver_errors(model)
+    yield from resized_type_errors(model)
     seen: dict[str, Property] = {}
     for prop in (*model._meta.model_properties(), *model._meta.constraints()):
         if prop.name in seen:

@@ -5,15 +5,19 @@ Records are told apart by name, so a value of one such type would otherwise be r
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import Diagnostic, join_names
+from quorate.language.actions import ActionDeclaration
 from quorate.language.declarations import Declaration
-from quorate.language.model import Model
-from quorate.language.source.locations import find_declaration
-from quorate.language.types import EnumType, NetworkType, NodeType, RecordType, Type
+from quorate.language.model import Model, user_classes
+from quorate.language.properties.base import Property
+from quorate.language.python_types import with_parts
+from quorate.language.source.locations import attributes_used_in_classes, find_declaration
+from quorate.language.types import EnumType, IntType, MessageType, NetworkType, NodeType, RecordType, Type
 
 
 @dataclass(frozen=True)
@@ -63,6 +67,55 @@ def stale_receiver_errors(model: Model) -> Iterator[Diagnostic]:
                 span = None if declared is None else declared.span()
                 problem = f"{action.name} cannot receive {message.name}, because {clash.message(model)}"
                 yield Diagnostic("Q603", problem, span, clash.hint(model))
+
+
+def resized_type_errors(model: Model) -> Iterator[Diagnostic]:
+    """Yield an error for each redeclared type that inherited declarations still use at another size."""
+    cls = type(model)
+    for name, kind in model._meta.types.items():
+        # A redeclared message is reported where it meets the inherited one.
+        if name in model._meta.variables or isinstance(kind, MessageType) or not model._resolver.is_concrete:
+            continue
+        users = [user for base in user_classes(cls)[1:] for user in _users_at_old_size(model, base, name)]
+        if users:
+            listed = join_names(list(dict.fromkeys(users)))
+            declared = find_declaration(cls, name)
+            problem = f"{name} is redeclared at another size, which does not apply to the inherited {listed}"
+            hint = f"redeclare {listed} too, or size the original {name} with a Param and redeclare only that"
+            yield Diagnostic("Q029", problem, None if declared is None else declared.span(), hint)
+
+
+def _users_at_old_size(model: Model, base: type, name: str) -> list[str]:
+    """Return the members of `base` that use its own or its module's type `name`, if the model has resized that type."""
+    cls = type(model)
+    original = getattr(base, name, getattr(sys.modules.get(base.__module__), name, None))
+    # A type remains valid if the subclass has replaced only an alias of it.
+    if not isinstance(original, Declaration) or getattr(cls, original.name or name, None) is original:
+        return []
+    users = [member for member in vars(base) if original in with_parts(_types_used_by(cls, member))]
+    if not users:
+        return []
+    old, new = model._resolver.type(original), model._meta.types[name]
+    if old == new:
+        return []
+    unused_types = model._meta.types.keys() - model._meta.variables - attributes_used_in_classes(user_classes(cls))
+    users = [user for user in users if user not in unused_types]
+    if isinstance(old, IntType) and isinstance(new, IntType):
+        # A variable can still hold every value of a narrower range.
+        is_narrower = old.lo <= new.lo and new.hi <= old.hi
+        return [user for user in users if not (is_narrower and user in model._meta.variables)]
+    return users if old.cardinality != new.cardinality else []
+
+
+def _types_used_by(model: type[Model], name: str) -> list[Declaration]:
+    match member := model._meta.lookup(name):
+        case Declaration():
+            return [member]
+        case ActionDeclaration():
+            return list(member.arguments.values())
+        case Property():
+            return [kind for _, kind in member.each if isinstance(kind, Declaration)]
+    return []
 
 
 def _named_parts(kind: Type) -> Iterator[Type]:

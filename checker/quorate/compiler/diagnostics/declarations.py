@@ -362,4 +362,20 @@ class Failover(Model):
         self.down.add(self.primary)
 """,
     ),
+    Entry(
+        "Q029",
+        "type redeclared at another size",
+        "Inherited declarations keep the type that they were declared with. Redeclare them too, or size the base's "
+        "type with a `Param`, which a subclass can redeclare.",
+        """\
+class Three(Model):
+    Server = Node(3)
+    up = Set(Server, init=set())
+
+
+class Five(Three):
+    Server = Node(5)
+    #        ^^^^^^^
+""",
+    ),
 )
