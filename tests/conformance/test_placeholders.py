@@ -315,3 +315,25 @@ def test_a_process_receives_duplicates(model_of, duplicates):
     process = "@process(s=S)\ndef serve(self, s):\n  while True:\n    m = yield 'hear', self.Ask\n"
     body = PROTOCOL.replace("OPTION", f"net = Network(Ask, order='fifo', capacity=1, duplicates={duplicates})")
     assert outcome(model_of("", body.replace(handler, process))) == outcome(model_of("", body))
+
+
+ENTRY = "@dataclass(frozen=True)\nclass {name}:\n    limit: Int(0, 3) = {default}\n"
+READERS = {
+    "namesake fields": (
+        "Q = Param(1)\n" + ENTRY.format(name="A", default="P") + ENTRY.format(name="B", default="Q"),
+        "A().limit > B().limit",
+    ),
+    "class constant": ("class C:\n    LIMIT = P\nT = C()", "T.LIMIT == 3"),
+    "equal keys": ("T = {3: 0, P: 1}", "T[3] == len(T)"),
+    "post init": (
+        "@dataclass\nclass C:\n    p: int\n    def __post_init__(self):\n        self.p += 1\nT = C(P)",
+        "T.p == 4",
+    ),
+}
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_a_parameter_inside_an_object_has_its_value(model_of, reader):
+    module, test = READERS[reader]
+    model, twin = (model_of(f"P = {value}\n{module}", methods([test])) for value in ("Param(0)", "3"))
+    assert outcome(second_value(model)) == outcome(twin)

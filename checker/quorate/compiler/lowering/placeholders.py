@@ -13,7 +13,7 @@ from quorate.data.errors import DeclarationError
 from quorate.language.declarations import RecordConstant
 from quorate.language.node_declarations import NodeConstant
 from quorate.language.params import Expression
-from quorate.language.placeholders.values import Placeholder, bind_placeholder
+from quorate.language.placeholders.values import Placeholder, bind_placeholder, placeholders_in
 from quorate.language.type_forms.whole_types import EveryValue
 from quorate.language.types import MapType, Type
 
@@ -21,6 +21,9 @@ from quorate.language.types import MapType, Type
 def lower_constant(ctx: LoweringContext, value: Any, node: ast.AST) -> Lowered:
     """Lower an object outside the state. A placeholder becomes the expression that it stands for, and not its value,
     because a proof may leave the parameters in it free."""
+    if isinstance(value, dict) and placeholders_in(list(value)):
+        # Two such keys may turn out to be equal.
+        raise ctx.unsupported(node, "a dict whose keys depend on the model", "use if and elif", "Q310", is_limit=True)
     if not isinstance(value, Placeholder):
         return StaticValue(value)
     try:

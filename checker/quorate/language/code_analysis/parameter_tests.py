@@ -7,9 +7,10 @@ modules that a model reads, and of the functions that they call.
 from __future__ import annotations
 
 import ast
+import enum
 import inspect
 from collections import ChainMap
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence, Set
 from types import FunctionType
 from typing import Any
 
@@ -24,6 +25,8 @@ from quorate.language.source.scopes import visible_names
 _LOOKUP_METHODS = ("get", "pop", "setdefault", "discard", "__contains__")
 _COMPUTED = Param(0)
 """A stand-in for a parameter, or an expression over one, that no module or class has a name for."""
+_DESCRIPTION = Param(0)
+"""A stand-in for the name, text or class of a parameter, which even `==` compares silently."""
 
 
 class SilentTests:
@@ -46,7 +49,7 @@ class SilentTests:
 
     def _evaluate(self, node: ast.AST) -> list[Any]:
         match node:
-            case ast.Name(name) if name in self._locals:
+            case ast.Name(name) | ast.Attribute(ast.Name("self"), name) if name in self._locals:
                 return self._locals[name]
             case ast.Name(name) if name in self._values:
                 return [self._values[name]]
@@ -54,10 +57,17 @@ class SilentTests:
                 return [_attribute(value, name) for value in self._evaluate(owner)]
             case ast.Subscript(table, key):
                 return self._look_up(node, self._evaluate(table), key)
-            case ast.Tuple(items) | ast.List(items) | ast.Set(items):
+            case ast.Tuple(items) | ast.List(items):
                 return [tuple(map(self._evaluate_item, items))]
+            case ast.Set(items):
+                return [{_COMPUTED} if _has_parameter(self.evaluate_all(items)) else set()]
             case ast.BinOp() | ast.UnaryOp() | ast.BoolOp() | ast.IfExp():
-                return self.evaluate_all(ast.iter_child_nodes(node))
+                operands = self.evaluate_all(ast.iter_child_nodes(node))
+                if isinstance(getattr(node, "op", None), ast.BitAnd | ast.BitXor | ast.Sub):
+                    self._reject(node, [value for value in operands if isinstance(value, Set)])
+                return operands
+            case ast.Constant(None):
+                return [object()]
             case ast.Call():
                 return self._call(node)
         self._execute(node)
@@ -74,7 +84,8 @@ class SilentTests:
             case ast.Lambda() | ast.Assert():
                 pass
             case ast.ClassDef() if not self._callers:
-                pass  # The caller analyzes each class that the model reads, with the values of its attributes.
+                # The caller analyzes each class that the model reads, with the values of its attributes.
+                self.evaluate_all(node.bases)
             case ast.Assign([target], value) | ast.AnnAssign(target, _, ast.expr() as value):
                 values = self._evaluate(value)
                 # A module or a class has its actual values.
@@ -90,7 +101,9 @@ class SilentTests:
             case ast.Return(ast.expr() as value):
                 self._results += self._evaluate(value)
             case ast.Match(subject, cases):
-                self._reject(subject, self._evaluate(subject))
+                # Any other pattern compares with `==`.
+                if any(isinstance(part, ast.MatchSingleton | ast.MatchClass) for part in ast.walk(node)):
+                    self._reject(subject, self._evaluate(subject))
                 self.evaluate_all(cases)
             case ast.Compare(left, operators, rights):
                 for first, operator, second in zip([left, *rights], operators, rights, strict=False):
@@ -99,19 +112,23 @@ class SilentTests:
                 self.evaluate_all(ast.iter_child_nodes(node))
 
     def _bind(self, target: ast.expr, values: list[Any]) -> None:
-        if isinstance(target, ast.Name):
-            self._locals[target.id] = [*self._locals.maps[0].get(target.id, ()), *values]
+        match target:
+            case ast.Name(name) | ast.Attribute(ast.Name("self"), name):
+                self._locals[name] = [*self._locals.maps[0].get(name, ()), *values]
         for position, part in enumerate(getattr(target, "elts", ())):
             self._bind(part, [item for value in values for item in _elements(value)[position : position + 1]])
 
     def _compare(self, node: ast.Compare, left: ast.expr, operator: ast.cmpop, right: ast.expr) -> None:
         firsts = self._evaluate(left)
         seconds = self._evaluate(right)
+        operands = [*firsts, *seconds]
         if isinstance(operator, ast.In | ast.NotIn):
-            seconds = [_elements(value) for value in seconds]
-        # No parameter is None, so that test has the right answer.
-        if not any(isinstance(side, ast.Constant) and side.value is None for side in (left, right)):
-            self._reject(node, [*firsts, *seconds])
+            self._reject(node, [*firsts, *map(_elements, seconds)])
+        elif not isinstance(operator, ast.Is | ast.IsNot):
+            self._reject(node, [value for value in operands if value is _DESCRIPTION or isinstance(value, Set)])
+        # No parameter is None or another sentinel, so that test has the right answer.
+        elif not any({type(value) for value in side} == {object} for side in (firsts, seconds)):
+            self._reject(node, operands)
 
     def _look_up(self, node: ast.expr, tables: list[Any], key: ast.expr) -> list[Any]:
         keys = self._evaluate(key)
@@ -128,15 +145,16 @@ class SilentTests:
                 return self._look_up(node, self._evaluate(table), node.args[0])
             case ast.Attribute(table, "items" | "values" as name):
                 return [list(getattr(value, name)()) for value in self._evaluate(table) if isinstance(value, Mapping)]
-            case ast.Name("isinstance") if not any(map(_is_parameter_class, arguments[-1])):
+            case ast.Name("isinstance") if _may_name_a_value_class(node.args[-1], arguments[-1]):
                 self._reject(node, [value for value in arguments[0] if isinstance(value, Expression)])
             case ast.Name("type" | "str" | "repr") if len(arguments) == 1:
-                return [value for value in arguments[0] if isinstance(value, Expression)]
+                return [_DESCRIPTION for value in arguments[0] if isinstance(value, Expression)]
         results: list[Any] = []
         for callee in self._evaluate(node.func):
             if _is_parameter_class(callee):
                 results.append(_COMPUTED)
-            elif isinstance(function := getattr(callee, "__func__", callee), FunctionType):
+            wrapped = _attribute(callee, "__init__" if isinstance(callee, type) else "__wrapped__")
+            if isinstance(function := wrapped or callee, FunctionType):
                 results += self._enter(function, arguments, keywords)
         return results
 
@@ -164,7 +182,11 @@ class SilentTests:
 def _attribute(owner: Any, name: str) -> Any:
     # The `name` of a parameter is easily taken for that of its enum member.
     if isinstance(owner, Expression) and name == "name":
-        return owner
+        return _DESCRIPTION if isinstance(getattr(owner, "default", None), enum.Enum) else None
+    if hasattr(type(owner), "_meta"):
+        return None  # A model instance has values.
+    if isinstance(owner, staticmethod | classmethod):
+        return owner.__func__
     is_named_tuple = isinstance(owner, tuple) and name in getattr(owner, "_fields", ())
     return getattr(owner, name) if is_named_tuple else inspect.getattr_static(owner, name, None)
 
@@ -178,6 +200,11 @@ def _has_parameter(value: Any) -> bool:
         _has_parameter(part.fields) if isinstance(part, RecordConstant) else isinstance(part, Expression)
         for part in placeholders_in(value)
     )
+
+
+def _may_name_a_value_class(node: ast.expr, values: list[Any]) -> bool:
+    has_builtin = any(getattr(part, "id", None) in ("bool", "int", "type") for part in ast.walk(node))
+    return has_builtin or any(isinstance(value, enum.EnumMeta) for value in values)
 
 
 def _is_parameter_class(value: Any) -> bool:

@@ -17,7 +17,7 @@ from quorate.language.source.parse_cache import referenced_names
 from quorate.language.source.scopes import closure_values
 from quorate.language.types.python_classes import is_data_class
 
-_WAYS_TO_THE_CLASS = frozenset({"type", "__class__", "cls"})
+_WAYS_TO_THE_CLASS = frozenset({"type", "__class__"})
 
 
 class PlaceholderReads:
@@ -29,7 +29,7 @@ class PlaceholderReads:
     def __init__(self, model: Any, functions: Sequence[FunctionType]) -> None:
         self.placeholders: list[Placeholder] = []
         self._used = {function: _used_names(function) for function in functions}
-        self._holders = {"getattr"}
+        self._holders: set[str] = set()
         self._class_names = set(_WAYS_TO_THE_CLASS)
         self._descriptors: set[str] = set()
         self._all_used = set[str]().union(*self._used.values())
@@ -51,10 +51,12 @@ class PlaceholderReads:
         # Calling a dataclass reads the defaults of its fields.
         placeholders = placeholders_in(_field_defaults(value) if is_data_class(value) else value)
         if placeholders:
-            self._holders.add(name)
+            self._holders |= {name, "getattr"}
             self.placeholders += placeholders
         if _is_model_class(value):
             self._class_names.add(name)
+        if isinstance(value, classmethod) and isinstance(value.__func__, FunctionType):
+            self._class_names.update(value.__func__.__code__.co_varnames[:1])
         self._visit_attributes(value)
 
     def _visit_attributes(self, owner: Any) -> None:

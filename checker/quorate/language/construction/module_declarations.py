@@ -23,6 +23,7 @@ from quorate.language.parameter_assumptions import Assume
 from quorate.language.params import Expression, Param
 from quorate.language.properties.base import Property
 from quorate.language.python_types import find_class_records, root_declarations, with_parts
+from quorate.language.reserved_names import error_at
 from quorate.language.source.locations import is_library_module
 from quorate.language.types.python_classes import fields_of, is_data_object
 
@@ -32,6 +33,8 @@ _ADOPTED_TYPES: WeakSet[Declaration] = WeakSet()
 def adopt_module_declarations(model: Any) -> None:
     """Make the module-level types and parameters that a model class uses its attributes."""
     own_nodes = [name for name, value in vars(model).items() if isinstance(value, Node)]
+    for name, expression in model._declarations(Expression).items():
+        expression.__set_name__(model, name)
     read = _read_placeholders(model)
     _adopt_mentioned_types(model, read)
     _adopt_remaining(model, read)
@@ -47,9 +50,10 @@ def adopt_module_declarations(model: Any) -> None:
 
 def _read_placeholders(model: Any) -> list[Any]:
     """Return the placeholders that a class's own functions may read, and the type of each named record or node."""
-    # A process is a declaration, which keeps its method as `body`.
     members = list(vars(model).values())
-    members += [vars(member).get("body") for member in members if isinstance(member, Declaration)]
+    members += _components(vars(model).get("fairness"))
+    # A process and a transaction keep their method as `body`, and a fairness constraint its filter as `where`.
+    members += [getattr(member, "__dict__", {}).get(name) for member in members for name in ("body", "where")]
     read = PlaceholderReads(model, named_functions(model, members)).placeholders
     constants = (value for value in read if isinstance(value, RecordConstant | NodeConstant))
     return [*read, *(value.record if isinstance(value, RecordConstant) else value.type for value in constants)]
@@ -100,6 +104,7 @@ def _adopt_remaining(model: Any, read: list[Any]) -> None:
     used = _nodes_and_expressions(
         [*members, *(value for value in read if isinstance(value, Expression | RecordConstant))]
     )
+    _reject_namesakes(model, used)
     missing = [declared for declared in used if declared.name is None or not hasattr(model, declared.name)]
     for name, declared in _module_bindings(model, missing):
         if hasattr(model, declared.name or name):
@@ -110,6 +115,16 @@ def _adopt_remaining(model: Any, read: list[Any]) -> None:
                 declared.keeps_default_names = True
                 _ADOPTED_TYPES.add(declared)
         setattr(model, declared.name, declared)
+
+
+def _reject_namesakes(model: Any, used: list[Node | Expression]) -> None:
+    """Reject a module-level parameter that another model has given the name of one of this model's members."""
+    for name, value in _module_values(model.__module__).items():
+        if isinstance(value, Param) and value.name not in (None, name) and value in used:
+            definitions = [vars(base)[value.name] for base in model.__mro__ if value.name in vars(base)]
+            if definitions and value not in definitions:
+                message = f"another model names the parameter {name} {value.name}, which means something else here"
+                raise error_at(model, "Q012", message, value.name, f"rename {value.name}")
 
 
 def _nodes_and_expressions(roots: Iterable[Any]) -> list[Node | Expression]:

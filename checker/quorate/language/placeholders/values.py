@@ -52,7 +52,8 @@ def bind_placeholder(placeholder: Placeholder, model: Any) -> Any:
         case Expression():
             for parameter in parameters_in(placeholder):
                 definitions = (vars(base).get(parameter.name or "") for base in type(model).__mro__)
-                if not isinstance(parameter, NodeCount) and all(item is not parameter for item in definitions):
+                is_own = parameter in definitions and parameter.name in model._meta.parameters_in_use
+                if not is_own and not isinstance(parameter, NodeCount):
                     raise _foreign_error(parameter, "parameter", model)
             return placeholder.resolve(model._meta.parameters_in_use)
         case RecordConstant(declared, _) | NodeConstant(declared, _):
@@ -85,8 +86,14 @@ def _resolve(value: Any, model: Any) -> Any:
         return _value_of(value, model)
     if not placeholders_in(value):
         return value
-    if is_data_object(value):
+    if is_data_object(value) and isinstance(value, tuple):
         return type(value)(**_resolve(fields_of(value), model))
+    if is_data_object(value):
+        # The constructor would run `__post_init__` again.
+        resolved = copy.copy(value)
+        for name, item in fields_of(value).items():
+            object.__setattr__(resolved, name, _resolve(item, model))
+        return resolved
     if isinstance(value, Mapping):
         # A copy keeps the factory of a `defaultdict`.
         table = copy.copy(value) if isinstance(value, dict) else {}
