@@ -299,7 +299,7 @@ def one_winner(self):
 def test_a_proof_leaves_a_module_level_parameter_free(model_of, quorum, durable, is_safe):
     """The last quorum is right for the default of three nodes, but not for an even number."""
     model = with_faults(model_of("N = Param(3); P = Param(True)", VOTING.replace("QUORUM", quorum)), crash=1)
-    assert bool(prove(model(P=durable), unbounded=["N"])) == is_safe
+    assert bool(prove(model(P=durable), unbounded=["N"], lemma_time=60)) == is_safe
 
 
 @pytest.mark.parametrize("read", ["P", "(lambda: P)()"])

@@ -22,6 +22,7 @@ from quorate.data.errors import LoadError, UsageError
 from quorate.data.trace import Data, Fault
 from quorate.host.digest import digest
 from quorate.language.model import Model
+from quorate.language.runtime.instrumentation import resolve_placeholders
 from quorate.language.runtime.runtime_errors import fault_from_exception
 from quorate.language.source.parse_cache import register_source
 from quorate.language.state import State, value_to_data
@@ -66,6 +67,7 @@ class StateExpression:
         register_source(source, filename)
         self.function = self._compile(source, filename)
         self._validate()
+        resolve_placeholders([self.function], type(model))
 
     def evaluate(self, state: State) -> Data | Fault:
         """Return the value in a state in data form, or a `Fault` if evaluation fails. There is no time limit."""

@@ -14,6 +14,7 @@ from typing import Any
 from quorate.data.node_names import label_of
 from quorate.language.code_analysis.placeholder_reads import ResolveReads
 from quorate.language.params import Expression
+from quorate.language.placeholders.values import placeholders_in
 from quorate.language.runtime import runtime_hooks
 from quorate.language.runtime.runtime_errors import fault_from_exception
 from quorate.language.source.bytecode import HOOKS
@@ -47,6 +48,14 @@ def try_eval(node: ast.expr, env: dict[str, Any]) -> Any:
 def evaluate(node: ast.expr, env: dict[str, Any]) -> Any:
     env[HOOKS] = runtime_hooks
     return eval(_compile_expression(node), env)  # trusted: the model's own source
+
+
+def evaluate_text(text: str, env: dict[str, Any]) -> Any:
+    """Evaluate source that is assembled from a model's expressions, which may name its constants."""
+    holders = {name for name, value in env.items() if placeholders_in(value)}
+    env[HOOKS] = runtime_hooks
+    source = ast.unparse(ResolveReads(holders).visit(ast.parse(text, mode="eval"))) if holders else text
+    return eval(source, env)
 
 
 @functools.lru_cache(maxsize=1024)

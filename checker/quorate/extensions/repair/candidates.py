@@ -12,6 +12,7 @@ from typing import Any
 
 from quorate.analyses.mutation import operators
 from quorate.analyses.mutation.methods import mentions_name
+from quorate.execution.expressions.expression_values import evaluate_text
 from quorate.extensions.repair.call_samples import CallSampler
 from quorate.extensions.repair.edits import DISABLE_ACTION, Edit, EditableMethod, find_accesses, is_require
 from quorate.extensions.repair.guard_synthesis import CandidateGuard, GuardSynthesizer, conjoin
@@ -160,7 +161,7 @@ class CandidateGenerator:
     def _sample_value(self, method: EditableMethod, node: ast.expr) -> Any:
         """Evaluate an expression in the method's first sampled call. Return None if that is not possible."""
         try:
-            func = eval(
+            func = evaluate_text(
                 f"lambda {', '.join([method.self_name, *method.arguments])}: {ast.unparse(node)}", method.namespace
             )
             call = next(iter(self.sampler.samples.get(method.name, ())))

@@ -15,6 +15,7 @@ from typing import Any
 from quorate.analyses.mutation.operators import COMPARISONS, format_operand, swap_operator
 from quorate.compiler.source import SourceCache, SourceFunction
 from quorate.data.errors import LoadError
+from quorate.execution.expressions.expression_values import evaluate_text
 from quorate.extensions.repair.call_samples import CallLog, CallSample, CallSampler
 from quorate.extensions.repair.edits import EditableMethod, loop_vars, parse_expr
 from quorate.extensions.repair.terms_in_scope import TermEnumerator
@@ -117,7 +118,7 @@ class GuardSynthesizer:
 def _compile_guards(method: EditableMethod, texts: Sequence[str]) -> list[Callable[..., Any]]:
     """Compile guards into functions of the method's parameters. A single `eval` is ten times faster than one each."""
     parameters = ", ".join([method.self_name, *method.arguments])
-    functions: list[Callable[..., Any]] = eval(
+    functions: list[Callable[..., Any]] = evaluate_text(
         f"[{', '.join(f'lambda {parameters}: ({text})' for text in texts)}]", method.namespace
     )
     return functions

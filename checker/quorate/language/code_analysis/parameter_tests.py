@@ -155,7 +155,8 @@ class SilentTests:
                 results.append(_COMPUTED)
             wrapped = _attribute(callee, "__init__" if isinstance(callee, type) else "__wrapped__")
             if isinstance(function := wrapped or callee, FunctionType):
-                results += self._enter(function, arguments, keywords)
+                has_receiver = isinstance(callee, type) or function.__code__.co_varnames[:1] in (("self",), ("cls",))
+                results += self._enter(function, [[], *arguments] if has_receiver else arguments, keywords)
         return results
 
     def _enter(self, function: FunctionType, arguments: Sequence[Any], keywords: Mapping[str, Any]) -> list[Any]:
@@ -165,10 +166,9 @@ class SilentTests:
         code = function.__code__
         callee = SilentTests(code.co_filename, visible_names(function), (*self._callers, function))
         parameters = inspect.signature(function, follow_wrapped=False).parameters
-        positional = [name for name in parameters if name not in ("self", "cls")]
         callee._locals.update({name: [] for name in (*code.co_varnames, *code.co_cellvars)})
         callee._locals.update({name: [parameter.default] for name, parameter in parameters.items()})
-        callee._locals.update(zip(positional, arguments, strict=False), **keywords)
+        callee._locals.update(zip(parameters, arguments, strict=False), **keywords)
         callee.evaluate_all(tree.body)
         self.errors += callee.errors
         return callee._results

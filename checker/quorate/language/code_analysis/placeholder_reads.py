@@ -69,8 +69,9 @@ class PlaceholderReads:
             if _is_model_class(owner) and isinstance(value, Declaration | Expression):
                 if not getattr(value, "is_variable", False):
                     self._descriptors.add(name)
-            # An enum member stores its `value` as `_value_`.
-            elif (name := "value" if name == "_value_" else name) in self._all_used:
+            elif name == "_value_":
+                self._visit("value", value)  # of an enum member
+            elif name in self._all_used or ("getattr" in self._all_used and not name.startswith("__")):
                 self._visit(name, value)
 
 

@@ -9,7 +9,7 @@ from types import CodeType, FunctionType
 from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
-from quorate.language.code_analysis.call_graph import definition_tree, model_functions
+from quorate.language.code_analysis.call_graph import definition_tree, model_functions, named_functions
 from quorate.language.code_analysis.placeholder_reads import PlaceholderReads, ResolveReads
 from quorate.language.runtime.references import Dereferencer, reference_names
 from quorate.language.source.bytecode import HOOKS, instrument, matches_source, written_code
@@ -40,11 +40,18 @@ def prepare_functions(model: Any) -> None:
             instrument_function(function, cls)
 
 
+def prepare_properties(properties: Sequence[Any], model: Any) -> None:
+    """Resolve the placeholders in any properties that a model instance does not declare, such as inferred lemmas."""
+    roots = [function for prop in properties for function in prop.functions if function not in _PLACEHOLDER_NAMES]
+    if roots:
+        resolve_placeholders(named_functions(type(model), roots), type(model))
+
+
 def resolve_placeholders(functions: Sequence[FunctionType], model: Any) -> None:
     """Make some functions of a model class read values in place of placeholders."""
     reads = PlaceholderReads(model, functions)
     for function in functions:
-        resolved = _PLACEHOLDER_NAMES.get(function, frozenset())
+        resolved = _PLACEHOLDER_NAMES.setdefault(function, frozenset())
         if not reads.names(function) <= resolved:
             _PLACEHOLDER_NAMES[function] = resolved | reads.names(function)
             instrument_function(function, model, RUNTIME_CHECKS.get(function.__code__))

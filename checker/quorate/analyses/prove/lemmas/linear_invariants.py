@@ -17,6 +17,7 @@ from numpy.typing import NDArray
 from quorate.analyses.prove.lemmas.samples import StateSample
 from quorate.analyses.prove.lemmas.type_atoms import BOUND_VARIABLE, Atom, AtomGenerator, negate, rename_variables
 from quorate.analyses.prove.lemmas.work_budget import PYTHON_EVAL_RATE, WorkBudget
+from quorate.execution.expressions.expression_values import evaluate_text
 from quorate.language.types import BagType, IntType, NetworkType, NodeType, SetType
 
 STATES_PER_SAMPLE = 60
@@ -81,7 +82,7 @@ def _evaluate_in_samples(
     terms: Sequence[str], loop: str, atoms: AtomGenerator, samples: Sequence[StateSample], budget: WorkBudget
 ) -> IntMatrix:
     """Evaluate source expressions with Python in states of each sample. Return one column per expression."""
-    evaluate = eval(f"lambda m: [({', '.join(terms)},) {loop}]", dict(atoms.bound.scope))
+    evaluate = evaluate_text(f"lambda m: [({', '.join(terms)},) {loop}]", dict(atoms.bound.scope))
     rows = [row for sample in samples for view in sample.views(STATES_PER_SAMPLE) for row in evaluate(view)]
     budget.spend(len(rows) * len(terms), PYTHON_EVAL_RATE)
     return np.array(rows, dtype=np.int64).reshape(-1, len(terms))
