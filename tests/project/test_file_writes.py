@@ -7,6 +7,7 @@ import pytest
 
 WRITERS = {
     "checker/quorate/host/user_files.py": "write_user_file itself",
+    "checker/quorate/host/bug_log.py": "a temporary log, only in these tests",
     "checker/quorate/host/cache.py": "the cache",
     "checker/quorate/analyses/disk_search/": "the locked folder of a stored search",
     "checker/quorate/analyses/mutation/mutant_task.py": "temporary copies of mutants",

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, TypeVar
 
-from quorate.data.errors import QuorateError
 from quorate.data.results import CheckResult, PropertyResults
 from quorate.data.trace import Trace
 from quorate.data.verdict import Verdict, Violated
 from quorate.execution.trace_model import model_for_trace
+from quorate.host.bug_log import SuppressQuorateError
 from quorate.language.model import Model
 
 if TYPE_CHECKING:
@@ -43,7 +42,7 @@ def _is_absent_from_python(model: Model, trace: Trace) -> bool:
     from quorate.execution.rerun import replay_trace
     from quorate.execution.rerun_outcome import Blocked, Gone
 
-    with suppress(QuorateError):
+    with SuppressQuorateError():
         if trace.parameters != model._meta.parameter_values:
             # A proof reports a violation in the smallest instance that has one.
             model = type(model)(**trace.parameters)

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from quorate.data.errors import InternalError, QuorateError
+from quorate.host.bug_log import log_if_bug
 from quorate.host.step_polling import StepBudget
 
 
@@ -23,6 +24,7 @@ class OptionalStep(StepBudget):
         # Even a bug in Quorate must not hide a verdict, but Ctrl-C still ends the command.
         if not isinstance(error, Exception):
             return False
+        log_if_bug(error)
         self.report(f"{self.subject}: {_describe_cause(error)}")
         return True
 

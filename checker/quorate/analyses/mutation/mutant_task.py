@@ -20,6 +20,7 @@ from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.execution.rerun import rerun
 from quorate.execution.rerun_outcome import Still
+from quorate.host.bug_log import log_if_bug
 from quorate.language.loading.importer import QUORATE_PACKAGES, FileOverride
 from quorate.language.model import Model, user_classes
 
@@ -80,6 +81,7 @@ class MutantTask:
         except (LoadError, ParameterError) as error:
             return MutantFinding("invalid", error.message, name)
         except QuorateError as error:
+            log_if_bug(error)
             # A mutant that leaves nothing to check is vacuous. Other errors are Quorate's, and detect no bug.
             is_killed = isinstance(error, NothingCheckedError) and original.check.can_kill
             return MutantFinding("killed" if is_killed else "unknown", error.message, name)

@@ -17,6 +17,7 @@ from quorate.analyses.mutation.mutants import Mutant, generate_mutants
 from quorate.analyses.mutation.original import OriginalRun, run_originals
 from quorate.analyses.suite.checks import SearchCheck
 from quorate.data.errors import InternalError, NothingCheckedError
+from quorate.host.bug_log import log_if_bug
 from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild, wait_for_any
 from quorate.language.loading.finder import find_model
 from quorate.language.source.edits import TextEdit
@@ -166,6 +167,7 @@ class _MutantRunner:
         except ChildExitedError:
             reply = MutantFinding("unknown", "the worker process died")
         except InternalError as error:
+            log_if_bug(error)
             reply = MutantFinding("unknown", error.message)
         if reply is NO_MESSAGE:
             if seconds <= sum(run.limits["max_time"] + GRACE_SECONDS for run in self.plan[mutant]):

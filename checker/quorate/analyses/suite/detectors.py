@@ -14,7 +14,6 @@ import itertools
 import random
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from types import FunctionType
@@ -25,9 +24,9 @@ from quorate.analyses.suite.claims import StepCode
 from quorate.analyses.suite.definitions.inlining import callers_of
 from quorate.analyses.suite.definitions.steps import StepSource, StepStatement
 from quorate.analyses.suite.outcome import CheckOutcome
-from quorate.data.errors import QuorateError
 from quorate.execution.conditions import violated_constraint
 from quorate.execution.divergence.edited_lines import ran_lines
+from quorate.host.bug_log import SuppressQuorateError
 from quorate.host.step_polling import StepBudget
 from quorate.language.actions import Action
 from quorate.language.model import Model, iter_initial_states
@@ -56,7 +55,7 @@ class DetectorFinder:
         searches = [check for check in checks if isinstance(check, SearchCheck) and check.expects_to_hold]
         searches = [check for check in searches if not check.is_big and not check.reduce]
         for check in searches:
-            with suppress(QuorateError), StepBudget():
+            with SuppressQuorateError(), StepBudget():
                 self._models.append(check.load_instance())
                 self._walk(self._models[-1], ATTEMPTS_PER_SUITE // len(searches))
 

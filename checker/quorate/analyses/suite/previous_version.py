@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
@@ -15,12 +14,13 @@ from quorate.analyses.suite.claims import rule_of
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.divergence import VersionDivergence
-from quorate.data.errors import QuorateError, UsageError
+from quorate.data.errors import UsageError
 from quorate.data.trace import Trace, violation_name
 from quorate.data.verdict import Violated
 from quorate.execution.divergence.compare import OLD_VIOLATION, OldVersion, with_divergence
 from quorate.execution.divergence.needed_steps import is_same_fault
 from quorate.host import git
+from quorate.host.bug_log import SuppressQuorateError
 from quorate.host.input import decode_text
 from quorate.host.optional_step import OptionalStep
 from quorate.host.revision import GitRevision
@@ -81,7 +81,7 @@ class PreviousVersions:
 
     def base_records(self, suite: Suite) -> Mapping[str, CheckRecord]:
         """Return a suite's records in the revision `base`, or none. The comparison with it reports any error."""
-        with suppress(QuorateError):
+        with SuppressQuorateError():
             return {} if self.base is None or suite.protocol else self.base_baseline(suite.lock).records
         return {}
 
@@ -95,7 +95,7 @@ class PreviousVersions:
             return False
         if resolve_model_file(split_spec(check.spec)[0]) is not None:
             return True
-        with suppress(QuorateError):
+        with SuppressQuorateError():
             return is_project_model(self.revision(check.origin.suite), find_model(check.spec))
         return False
 
@@ -118,7 +118,7 @@ class PreviousVersions:
         trace = outcome.counterexample
         if trace is None or trace.divergence is None or not isinstance(outcome.check, SearchCheck):
             return outcome
-        with suppress(QuorateError):
+        with SuppressQuorateError():
             version = self.of(outcome.last_check)
             sentence = OLD_VIOLATION.format(version.name)
             if trace.divergence.kind in ("unknown", "property") or trace.divergence.summary == sentence:

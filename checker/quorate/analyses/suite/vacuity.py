@@ -13,6 +13,7 @@ from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.known_violations import checks_of_correct_models
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import Exit, QuorateError
+from quorate.host.bug_log import log_if_bug
 from quorate.host.cache import default_cache_dir
 from quorate.language.loading.finder import find_model
 from quorate.language.loading.property_selection import select_properties, with_selected_lemmas
@@ -61,7 +62,8 @@ def find_vacuous_invariants(
         return None
     try:
         vacuous = tuple(item for suite in suites for item in _find_in_suite(suite, outcomes, interrupted))
-    except QuorateError:
+    except QuorateError as error:
+        log_if_bug(error)
         # A big check that did not run may be invalid, which must not change the answer.
         return None
     return None if interrupted() else vacuous

@@ -7,13 +7,12 @@ reverted if it is harmless, so the rest is a minimal set of causes.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from contextlib import suppress
 
-from quorate.data.errors import QuorateError
 from quorate.data.trace import Data, Fault, Trace
 from quorate.execution.conditions import condition_holds, violated_constraint
 from quorate.execution.divergence.translation import VersionTranslator
 from quorate.execution.divergence.versioned_step import VersionedStep
+from quorate.host.bug_log import SuppressQuorateError
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -45,7 +44,7 @@ class MixedRun:
 
     def fails(self, new_steps: Collection[int], judge: VersionTranslator) -> bool:
         """Return True if the run can be taken, and then fails as the trace does. `judge` supplies the property."""
-        with suppress(QuorateError):
+        with SuppressQuorateError():
             first = self.trace.steps[0].state
             states: list[StateData] = [{**first, **self.start.to_data(), **(first if 0 in new_steps else {})}]
             for number, step in enumerate(self.trace.steps[1:], start=1):

@@ -41,6 +41,7 @@ from quorate.execution.expressions.expression_values import (
     try_eval,
 )
 from quorate.execution.state_expression import StateExpression
+from quorate.host.bug_log import log_if_bug
 from quorate.language.code_analysis.members import method_function
 from quorate.language.enabled import bound_guard
 from quorate.language.model import Model
@@ -62,7 +63,8 @@ def explain_property(prop: Property, *states: Any) -> Reason:
     the new state. If no expression in its source decides the value, the explanation is the property's name."""
     try:
         reason = _explain_source(prop, states)
-    except Exception:  # noqa: BLE001 - a failed explanation must not discard the verdict
+    except Exception as error:  # noqa: BLE001 - a failed explanation must not discard the verdict
+        log_if_bug(error)
         reason = None
     if reason is None:
         call = ast.parse("prop(*states)", mode="eval").body

@@ -58,6 +58,7 @@ from quorate.extensions.receipt.receipt_findings import (
 from quorate.extensions.receipt.results import MutationSummary, Receipt
 from quorate.extensions.receipt.tautologies import find_tautologies
 from quorate.extensions.receipt.unchecked import fixed_sizes, untested_faults
+from quorate.host.bug_log import log_if_bug
 from quorate.host.deadline import Deadline
 from quorate.host.processes import default_workers
 from quorate.language.model import Model
@@ -105,7 +106,8 @@ def build_receipt(
                     build, for_any=for_any, max_time=seconds / 3, lemma_time=seconds / 12, workers=workers,
                     diagnosis_time=0, interrupted=interrupted,
                 )  # fmt: skip
-            except QuorateError:
+            except QuorateError as error:
+                log_if_bug(error)
                 builder.proof = None
             builder.record_proof_failure(model)
         if tests and result.exit_code is Exit.HOLDS:

@@ -10,9 +10,9 @@ from pathlib import Path
 from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant, compile_invariants
 from quorate.analyses.check.vacuity.validity import check_validity
 from quorate.compiler.build import ModelBuild, as_build
-from quorate.data.errors import QuorateError
 from quorate.data.results import CannotFail, CheckResult, PropertyResults
 from quorate.execution.conditions import ConditionError, condition_holds
+from quorate.host.bug_log import SuppressQuorateError
 from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
@@ -90,7 +90,7 @@ def larger_parameters(model: Model) -> Iterator[Mapping[str, int]]:
 
 def _compile_at(build: ModelBuild, values: Mapping[str, int], names: Sequence[str]) -> list[CompiledInvariant]:
     """Compile the named invariants at other parameter values. Return an empty list if the model rejects the values."""
-    with suppress(QuorateError):
+    with SuppressQuorateError():
         for instance in build.valid_instances([values]):
             model = instance.model
             return compile_invariants(model, [prop for prop in model._meta.model_properties() if prop.name in names])

@@ -19,8 +19,9 @@ from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.analyses.suite.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
-from quorate.data.errors import LoadError, QuorateError, UsageError
+from quorate.data.errors import LoadError, UsageError
 from quorate.data.proof_scope import ParameterRange
+from quorate.host.bug_log import SuppressQuorateError
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.host.optional_step import OptionalStep
 from quorate.language.model import Model, with_history
@@ -114,7 +115,7 @@ class _ClassExaminer:
     def _has_recorded_actions(self, previous: PreviousVersions) -> bool:
         """Return True if a version has the code that the baseline records. They may have been committed apart."""
         item = self.ordered[0]
-        with suppress(QuorateError):
+        with SuppressQuorateError():
             if previous.is_users_model(item.outcome.check):
                 old = previous.of(item.outcome.check).load()
                 return StepSource.shared(old).step_code().actions == item.code.old.actions
