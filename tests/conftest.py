@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-pytest_plugins = ["long_cases", "tiers"]
+pytest_plugins = ["hidden_bugs", "long_cases", "tiers"]
 
 # The quick profile is deterministic and has no deadlines, so neither a new example nor a slow machine fails an
 # unrelated change. The random profile draws many new examples.
@@ -173,3 +173,12 @@ def sweep_eagerly(monkeypatch):
         monkeypatch.setattr("quorate.analyses.reduce.schedule.RESTART_SECONDS", float("-inf"))
 
     return enable
+
+
+@pytest.fixture
+def bounds_checks():
+    """Fail the test if the code that it compiles accesses a table or a stack array out of bounds."""
+    from checked_builder import checking_bounds
+
+    with checking_bounds():
+        yield

@@ -18,6 +18,20 @@ def module(name):
     return loaded
 
 
+@pytest.fixture(scope="module", autouse=True)
+def bounds_checks_in_random_tests(request):
+    """Add bounds checks in the modules that import a source of random cases. The others test the unmodified code."""
+    is_random = not {"given", "random", "Random"}.isdisjoint(vars(request.module))
+    # The checks need LLVM, which the browser lacks.
+    if not is_random or sys.platform == "emscripten":
+        yield
+        return
+    from checked_builder import checking_bounds
+
+    with checking_bounds():
+        yield
+
+
 @pytest.fixture(scope="session", name="module")
 def module_of_this_folder():
     """Return a function that imports a helper module of this folder."""

@@ -264,6 +264,7 @@ def test_condition_with_a_side_effect_is_omitted():
     assert counterexample(Counts).steps[-1].ignored_because == ""
 
 
+@pytest.mark.hidden_bug("no attribute 'of_step'|'NoneType' object is not callable")
 def test_failing_explanation_keeps_the_counterexample(monkeypatch):
     monkeypatch.setattr(participants, "StepReplay", None)
     monkeypatch.setattr(participants, "blocked_steps", None)

@@ -56,6 +56,7 @@ def model(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("step", STEPS)
+@pytest.mark.hidden_bug("RuntimeError: planted")
 def test_a_failing_step_is_named_and_keeps_the_verdict(quorate, monkeypatch, step):
     def fail(*_, **__):
         raise RuntimeError("planted")

@@ -234,6 +234,7 @@ def test_models_without_mutants_are_named(mutate, quorate):
 
 @pytest.mark.slow
 @pytest.mark.never_sampled
+@pytest.mark.hidden_bug("the engines disagree")
 def test_internal_error_does_not_kill(mutate, monkeypatch):
     """Regression: any error of Quorate in a mutant's check counted as a kill."""
     original = MutationCheck.run

@@ -345,6 +345,7 @@ def test_trace_of_a_check_with_a_long_name_is_saved(run_suite):
         ("quorate_reports.commands.suite.github.sequence_to_mermaid", "Broken"),
     ],
 )
+@pytest.mark.hidden_bug("RuntimeError: planted")
 def test_error_in_an_optional_step_is_reported_with_the_answer(step, answer, run_suite, monkeypatch):
     def fail(*arguments, **options):
         raise RuntimeError("planted")
