@@ -77,3 +77,12 @@ def test_random_key_types_match_python(seed, probe, folder):
         if model().variables["x"].cardinality <= 90:
             break
     assert probe.agree(probe.Probe(model()), most=25) >= 1
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("kind", ["Option({})", "Seq(Option({}), 1)"])
+def test_optional_records_with_lookup_tables_match_python(kind, probe, folder):
+    """Regression: unranking None read outside the record's table. Random keys rarely have such a table."""
+    text = TEXT.format(servers=2, low=0, high=1, key=kind.format("Record(a=Server, b=Color)"))
+    assert probe.agree(probe.Probe(probe.load(text, folder)()), most=25) == 25
