@@ -87,7 +87,10 @@ class SuccessorBatch:
     def __init__(self, kernel: Kernel, recent: Sequence[RecentStateCache], capacity: int) -> None:
         """Allocate a batch. `recent` has the thread's duplicate filters for raw and for canonicalized successors."""
         self.words, self.recent = kernel.layout.words, recent
-        self.capacity = max(buffer_capacity(MIN_BATCH_CAPACITY, self.words), capacity) + kernel.fan_out
+        fill_limit = max(buffer_capacity(MIN_BATCH_CAPACITY, self.words), capacity)
+        self.capacity = fill_limit + kernel.fan_out
+        self.resident_slots = fill_limit + buffer_capacity(kernel.fan_out, self.words)
+        """The slots that count as used memory. A large network's fan-out reserves many that are never touched."""
         self.buffer = zeroed_array(ctypes.c_uint64, (self.capacity + 1) * self.words)
         self.origins = zeroed_array(ctypes.c_uint64, self.capacity + 1)
         self.hashes = zeroed_array(ctypes.c_uint32, self.capacity + 1)
@@ -101,7 +104,8 @@ class SuccessorBatch:
 
     @property
     def memory_bytes(self) -> int:
-        return ctypes.sizeof(self.buffer) + ctypes.sizeof(self.origins) + ctypes.sizeof(self.hashes)
+        reserved_bytes = ctypes.sizeof(self.buffer) + ctypes.sizeof(self.origins) + ctypes.sizeof(self.hashes)
+        return reserved_bytes * (self.resident_slots + 1) // (self.capacity + 1)
 
     @property
     def stride(self) -> int:
@@ -225,6 +229,7 @@ class ExpanderThread:
         if batch.finding == ExpansionStop.STEP_VIOLATION:
             # The kernel leaves the target of the violating step just after the last successor.
             batch.successor = tuple(batch.buffer[filled * batch.words : (filled + 1) * batch.words])
+        batch.resident_slots = max(batch.resident_slots, filled)
         self.filter_batch(batch, filled)
         batch.state, batch.detail, batch.action = int(job[Job.FIRST]), int(job[Job.DETAIL]), int(job[Job.ACTION])
         batch.ends_block = not has_more or batch.finding != ExpansionStop.NONE

@@ -183,7 +183,7 @@ def _task_capacity(exploration: Exploration, threads: int, max_bytes: int) -> in
     # Sorting and merging need two copies of a task's states.
     words = exploration.kernel.layout.words
     bytes_per_state = threads * 2 * 8 * words
-    batch = buffer_capacity(MIN_BATCH_CAPACITY, words) + exploration.kernel.fan_out
+    batch = buffer_capacity(MIN_BATCH_CAPACITY, words) + buffer_capacity(exploration.kernel.fan_out, words)
     minimum = 4 * batch + 4 * buffer_capacity(BLOCK_STATES, words)
     capacity = (max_bytes - BASELINE_BYTES) // bytes_per_state
     if capacity < minimum:

@@ -118,6 +118,9 @@ class _SortedRunWriter:
     def add(self, batch: SuccessorBatch) -> None:
         if self.filled + batch.count > len(self.states):
             self.flush()
+        if batch.count > len(self.states):
+            # The task's capacity does not allow for the worst fan-out, which few models reach.
+            self.states = self.engine.arrays.empty(batch.count)
         target = self.states[self.filled : self.filled + batch.count]
         ctypes.memmove(target.ctypes.data, batch.buffer, target.nbytes)
         self.filled += batch.count

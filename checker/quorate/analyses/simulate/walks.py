@@ -21,6 +21,7 @@ from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.kernel import ADDRESS, Kernel
 from quorate.codegen.kernel_abi import ExpansionStop, Job, stutter_words
 from quorate.codegen.packing.buffers import buffer_capacity
+from quorate.host.memory import zeroed_array
 from quorate.search.bfs import Violation
 
 WALKS_PER_BLOCK = 1024
@@ -111,8 +112,8 @@ class Walker:
         self.walks = (ctypes.c_uint64 * (WALKS_PER_BLOCK * WalkField.CELLS))()
         self.weights = (ctypes.c_uint8 * (WALKS_PER_BLOCK * self.actions))()
         capacity = buffer_capacity(BUFFER_CAPACITY, self.words) + max(map(max_fan_out, system.actions), default=1)
-        self.buffer = (ctypes.c_uint64 * ((capacity + 1) * self.words))()
-        self.origins = (ctypes.c_uint64 * (capacity + 1))()
+        self.buffer = zeroed_array(ctypes.c_uint64, (capacity + 1) * self.words)
+        self.origins = zeroed_array(ctypes.c_uint64, capacity + 1)
         self.live = (ctypes.c_uint8 * WALKS_PER_BLOCK)()
         invariants = sum(prop.is_step_invariant for prop in system.properties)
         self.stutter_flags = (ctypes.c_uint64 * stutter_words(invariants))()

@@ -29,6 +29,7 @@ from quorate.codegen.packing.codec import StateCodec
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
 from quorate.data.errors import LoadError
+from quorate.host.memory import zeroed_array
 from quorate.language.types import Type
 
 OPTIMIZE_AFTER_CALLS = 50_000
@@ -124,8 +125,8 @@ class MatchingStepKernel:
         size, widest, job = 8 * self.layout.words, 8 * max((a.words for a in self.arguments), default=0), self._job
 
         def allocate(size: int) -> tuple[int, memoryview]:
-            array = (ctypes.c_uint64 * (size // 8))()
-            return ctypes.addressof(array), memoryview(array).cast("B")
+            array = zeroed_array(ctypes.c_uint64, max(1, size // 8))
+            return ctypes.addressof(array), memoryview(array).cast("B")[:size]
 
         job[Job.END], job[Job.CAPACITY] = 1, capacity
         job[Job.LIVE], self._live = allocate(8)
