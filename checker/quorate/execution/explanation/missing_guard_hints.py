@@ -11,6 +11,7 @@ from contextlib import suppress
 from quorate.data.trace import Fault
 from quorate.language.hints.size_hints import link_length
 from quorate.language.model import Model
+from quorate.language.networks import Network
 from quorate.language.params import evaluate_constant
 from quorate.language.transform.generated_steps import transaction_steps
 from quorate.language.types import IntType, MapType, NetworkType, RecordType, SeqType, Type
@@ -30,9 +31,6 @@ GUARD_HINTS = {
 """The hint for each kind of fault that has a usual remedy, which is mostly a guard."""
 
 
-FULL_NETWORK_HINT = "declare a larger capacity=, or bound the search with within(...) above the send"
-
-
 def is_full_network(fault: Fault | None) -> bool:
     """Return True if a step failed because a network is full, which is a bound of the model and not a protocol bug."""
     return fault is not None and fault.kind == "capacity" and fault.message.startswith(NETWORK_FULL)
@@ -44,15 +42,29 @@ def with_hint(fault: Fault, model: Model) -> Fault:
         return fault
     hint = GUARD_HINTS[fault.kind].format(condition=_suggest_guard(fault, model))
     if is_full_network(fault):
-        hint = FULL_NETWORK_HINT.replace("...", _room_condition(fault, model))
+        hint = _hint_for_failed_send(fault, model)
     if fault.action in transaction_steps(model):
         # A `require` would block a transaction while it holds its locks, so suggest an `if`.
         hint = re.sub(r"require\((.*?)\) above it", r"if \1: above it", hint)
     return dataclasses.replace(fault, message=f"{fault.message}: {hint}")
 
 
-def _room_condition(fault: Fault, model: Model) -> str:
-    """Return the condition that the failing `send` has room for its message, or "..." if its source does not tell."""
+def full_network_hint(model: Model, name: str, room_condition: str = "...") -> str:
+    """Suggest a fix for an overflow of the network `name`. `room_condition` holds if the message fits."""
+    declared = model._declared[name]
+    kind = model._meta.variables[name]
+    assert isinstance(declared, Network)
+    assert isinstance(kind, NetworkType)
+    if not declared._needs_capacity(kind):
+        return "delete capacity=, which this network does not need"
+    if kind.form == "set":
+        # A bound on its length would limit the messages of a whole run, and so hide bugs.
+        return "declare a larger capacity=, since this network keeps every message"
+    return f"declare a larger capacity=, or bound the search with within({room_condition}) above the send"
+
+
+def _hint_for_failed_send(fault: Fault, model: Model) -> str:
+    """Return the hint for the network that the failing `send` names, or else one that suits every bounded network."""
     with suppress(SyntaxError):
         match ast.parse("" if fault.span is None else fault.span.text()).body:
             case [ast.Expr(ast.Call(ast.Attribute(ast.Attribute(_, name) as network, "send"), [message]))]:
@@ -62,8 +74,14 @@ def _room_condition(fault: Fault, model: Model) -> str:
                     is_named = hasattr(type(model), getattr(capacity, "name", None) or "")
                     value = evaluate_constant(capacity, model._meta.parameters_in_use)
                     limit = f"self.{capacity.name}" if is_named else value
-                    return f"{_occupancy(model, ast.unparse(network), kind, message)} < {limit}"
-    return "..."
+                    occupancy = _occupancy(model, ast.unparse(network), kind, message)
+                    return full_network_hint(model, name, f"{occupancy} < {limit}")
+    hints = {
+        full_network_hint(model, name)
+        for name, declared in model._declared.items()
+        if isinstance(declared, Network) and declared.capacity is not None
+    }
+    return hints.pop() if len(hints) == 1 else "declare a larger capacity="
 
 
 def _occupancy(model: Model, network: str, kind: NetworkType, message: ast.expr) -> str:

@@ -243,7 +243,7 @@ def finding_hint(finding: ReceiptFinding) -> str | None:
         case HiddenByBound():
             return "fix the design, or add a require(...) that states why the step cannot happen"
         case ViolatedAtLargerParameter(is_network_full=True):
-            return "compute the network's capacity= from the parameters, or limit the sends with within(...)"
+            return "compute the network's capacity= from the parameters, or delete it if the network needs none"
         case ViolatedAtLargerParameter(broken, parameters):
             values = ", ".join(f"{name!r}: {value!r}" for name, value in parameters.items())
             return (

@@ -16,7 +16,7 @@ from typing import Any
 
 from quorate.codegen.kernel import build_kernel
 from quorate.data.errors import UsageError
-from quorate.execution.explanation.missing_guard_hints import FULL_NETWORK_HINT
+from quorate.execution.explanation.missing_guard_hints import full_network_hint
 from quorate.execution.state_estimation import find_step_between
 from quorate.extensions.repair.call_samples import CallLog, CallSampler, NativeStep
 from quorate.extensions.repair.candidates import Candidate, CandidateGenerator
@@ -110,7 +110,7 @@ def mend(
             raise UsageError(f"there is nothing to repair: {target.cls.__name__} has no counterexample", hint=hint)
         if net := find_full_network(first.failure.site, base.model):
             message = f"{first.failure.violated} fails because self.{net} is full, which is a bound, not a protocol bug"
-            raise UsageError(message, hint=FULL_NETWORK_HINT)
+            raise UsageError(message, hint=full_network_hint(base.model, net))
         tried, verifier = 0, Verifier(target, base.model, cache, clock.total)
         if target.cls._has_database:
             # A lock, an isolation level or a WHERE clause repairs a transaction better than a guard does.

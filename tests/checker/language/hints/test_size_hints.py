@@ -13,7 +13,7 @@ import quorate
 from quorate import *
 
 class Sample(Model):
-    top = Param(9999)
+    top = Param(99999)
     Peer = Node(2)
     Big = Int(0, top)
     Ping = Message(src=Peer, dst=Peer)
