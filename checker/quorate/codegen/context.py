@@ -58,6 +58,8 @@ class EmitContext:
     """False in a table's initializer, which runs once and gets plain code that depends on no other table."""
     on_guard: Callable[[str, int], None] | None = None
     """The handler for a false `require` or `within`, given its kind and site. Only actions have such guards."""
+    divert_update: Callable[[ir.Update], bool] | None = None
+    """A handler that may emit other code for an update of a collection, and then returns True."""
     load_precomputed: Callable[[ir.Fold], Value | None] | None = None
     """In a step invariant, the function that returns a quantifier's value if it was computed for the old state."""
     outermost_loop: Callable[[], AbstractContextManager[Value]] | None = None

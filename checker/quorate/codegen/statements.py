@@ -42,7 +42,8 @@ def _emit_statement(ctx: EmitContext, node: ir.Statement) -> None:
             new = _snapshot(ctx, value.type, ctx.emit(value))
             access.store(ctx.b, _target_ref(ctx, target), new)
         case ir.Update():
-            _emit_update(ctx, node)
+            if ctx.divert_update is None or not ctx.divert_update(node):
+                _emit_update(ctx, node)
         case ir.Branch(condition, then, otherwise, site):
             with ctx.b.if_else(ctx.emit(condition)) as (then_arm, else_arm):
                 with then_arm:

@@ -272,6 +272,7 @@ class LLVMBuilder:
     shl, lshr, ashr = _binary_op("shl"), _binary_op("lshr"), _binary_op("ashr")
     udiv, urem, sdiv, srem = _binary_op("udiv"), _binary_op("urem"), _binary_op("sdiv"), _binary_op("srem")
     trunc, zext, ptrtoint = _cast_op("trunc"), _cast_op("zext"), _cast_op("ptrtoint")
+    inttoptr = _cast_op("inttoptr")
 
     def udivmod(self, value: Value, divisor: int) -> tuple[Value, Value]:
         """Emit an unsigned quotient and remainder. A power of two uses a shift and mask even in unoptimized code."""

@@ -10,11 +10,12 @@ from typing import Literal, NamedTuple, TypeAlias
 
 I1, I8, I16, I32, I64 = "i1", "i8", "i16", "i32", "i64"
 POINTER, VOID = "ptr", "void"
-LoopHint: TypeAlias = Literal["unrolled", "short"]
-"""A hint for LLVM: unroll a loop fully, or keep its code short (vectorized if possible, and fast to compile)."""
+LoopHint: TypeAlias = Literal["unrolled", "short", "scalar"]
+"""A hint for LLVM: unroll a loop fully, or keep its code short, with or without vectorizing it."""
 _LOOP_METADATA = {
     "unrolled": '!{!"llvm.loop.unroll.full"}',
     "short": '!{!"llvm.loop.unroll.disable"}, !{!"llvm.loop.interleave.count", i32 1}',
+    "scalar": '!{!"llvm.loop.vectorize.width", i32 1}, !{!"llvm.loop.interleave.count", i32 1}',
 }
 
 
