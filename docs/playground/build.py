@@ -32,7 +32,9 @@ LEFT_OUT = (
     *(f"{package}/extensions/{name}" for package in ("quorate", "quorate_reports") for name in UNUSED_EXTENSIONS),
     *(f"jinja2/{name}.py" for name in ("constants", "ext", "meta", "nativetypes", "sandbox")),
     "quorate/compiler/diagnostics/errors_page.py",
-    # Only native code compacts states and follows chains.
+    # Only native code compacts states, follows chains and runs the covering search.
+    *("quorate/codegen/native", "quorate/search/cover"),
+    *(f"quorate/analyses/check/cover/{name}.py" for name in ("second_opinion", "space", "traces")),
     *(f"quorate/search/{name}.py" for name in ("compact_set", "compact_set_codegen", "compacting_search")),
     *(f"quorate/search/chains/{name}.py" for name in ("chain_search", "chain_thread", "split_codegen")),
     *(f"quorate_reports/cli/{name}.py" for name in ("completion", "main")),

@@ -25,7 +25,7 @@ class StepPattern:
 
 def matching_steps(model: Model, state: State, pattern: StepPattern) -> Iterator[Transition]:
     """Yield the transitions from a state that match a pattern, in order."""
-    for step in _candidate_steps(model, state, pattern):
+    for step in candidate_steps(model, state, pattern):
         if step.state is not None and pattern.state(step.state):
             yield step
 
@@ -35,7 +35,8 @@ def find_step_between(model: Model, old: State, new: State, action: str | None =
     return next(matching_steps(model, old, StepPattern(action, state=new.__eq__)), None)
 
 
-def _candidate_steps(model: Model, state: State, pattern: StepPattern) -> Iterator[Transition]:
+def candidate_steps(model: Model, state: State, pattern: StepPattern) -> Iterator[Transition]:
+    """Yield the transitions whose action and arguments match a pattern, including pruned and failing ones."""
     actions = [action for action in model._meta.actions if action.name == pattern.action and action.kind != "init"]
     if not actions:
         # The pattern allows any action, or it names a message loss.

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from quorate.data.results import Progress
+from quorate.data.results import Progress, Strategy
 from quorate.host.processes import default_workers
 from quorate.search.limits import Limits
 
@@ -38,6 +38,7 @@ class SearchOptions:
     store_memory: int | None = None
     resume: bool = False
     executor: Executor | None = None
+    strategy: Strategy = "exact"
 
     @property
     def thread_count(self) -> int:

@@ -156,7 +156,7 @@ def format_headline(result: CheckResult) -> str:
             # Bounded model checking reports a depth but no state count.
             return f"No violation in runs of up to {pluralize(result.states.depth - 1, 'step')}; {printable(reason)}"
         case Inconclusive(reason):
-            return f"Inconclusive after {pluralize(distinct, 'state')}: {printable(reason)}"
+            return f"Inconclusive after {_format_count(result)}: {printable(reason)}"
         case Holds() | HoldsWithinBounds() | Proved():
             return _success_headline(result)
 
@@ -190,6 +190,10 @@ def write_saved_files(page: TextPage, files: Sequence[Path]) -> None:
         page.line((f"Saved in {folder}: ", DIM), (", ".join(names), DIM), hang=2)
 
 
+def _format_count(result: CheckResult) -> str:
+    return pluralize(result.states.distinct, "stored state" if result.covering else "state")
+
+
 def _format_all_states(distinct: int) -> str:
     return "the only reachable state" if distinct == 1 else f"all {distinct:,} reachable states"
 
@@ -200,12 +204,14 @@ def _vacuous_headline(result: CheckResult) -> str:
     names, verb = join_names([printable(prop.name) for prop in vacuous]), "is" if len(vacuous) == 1 else "are"
     outcome = "never reached" if all(prop.kind == "reachable" for prop in vacuous) else "vacuously true"
     within = " within the bounds" if result.cuts else ""
-    return f"{names} {verb} {outcome}{within} ({pluralize(result.states.distinct, 'state')})"
+    return f"{names} {verb} {outcome}{within} ({_format_count(result)})"
 
 
 def _success_headline(result: CheckResult) -> str:
     """Return the headline of a passing check. It mentions reachability properties only if there are no others."""
     states = f"({pluralize(result.states.distinct, 'state')}{' after reduction' if result.is_reduced else ''})"
+    if result.covering is not None:
+        states = f"({_format_count(result)} {'covers' if result.states.distinct == 1 else 'cover'} all reachable ones)"
     is_bounded = isinstance(result.verdict, HoldsWithinBounds)
     holding = [prop for prop in result.properties if prop.kind not in REACHABILITY_KINDS]
     if result.along is not None and not result.properties:
@@ -219,7 +225,10 @@ def _success_headline(result: CheckResult) -> str:
     elif is_bounded:
         scope = f"within the bounds {states}"
     elif (
-        result.is_reduced or any(prop.kind in TEMPORAL_KINDS for prop in holding) or (result.properties and not holding)
+        result.is_reduced
+        or result.covering
+        or any(prop.kind in TEMPORAL_KINDS for prop in holding)
+        or (result.properties and not holding)
     ):
         scope = states
     else:

@@ -10,6 +10,7 @@ from quorate.data.proof_scope import ProofScope
 from quorate.data.results import CheckResult, ReducedSearch
 from quorate.data.verdict import Cut
 from quorate_reports.text.columns import text_width
+from quorate_reports.text.covering import covering_lines
 from quorate_reports.text.proof_scope import format_full_scope
 from quorate_reports.text.properties import is_proved
 from quorate_reports.text.values import printable
@@ -27,6 +28,9 @@ def format_statistics(result: CheckResult) -> str:
     """Return TLC-style counts and the total time: `288 distinct states, 1,146 generated, depth 11, 52 ms`."""
     states = result.states
     queue = f", {states.left_on_queue:,} queued" if states.left_on_queue else ""
+    if result.covering is not None:
+        stored = f"{pluralize(states.distinct, 'state')} stored, {states.generated:,} generated{queue}"
+        return f"Covering search: {stored}, {format_duration(result.seconds.total)}"
     return (
         f"{pluralize(states.distinct, 'distinct state')}, {states.generated:,} generated{queue}, "
         f"depth {states.depth:,}, {format_duration(result.seconds.total)}"
@@ -53,8 +57,10 @@ def scope_lines(result: CheckResult, width: int) -> list[str]:
 
 
 def reduction_lines(result: CheckResult) -> list[str]:
-    """Return the lines on what `--reduce` removed from each search, and on what was therefore not checked."""
+    """Return the lines on what `--reduce` or covering removed from a search, and on what was therefore not checked."""
     lines = [line for search in result.reductions for line in _describe_search(search, len(result.reductions) > 1)]
+    if result.covering is not None:
+        lines += covering_lines(result.covering, has_trace=result.trace is not None)
     return [*map(printable, lines), *not_checked_lines(result)]
 
 
@@ -101,7 +107,8 @@ def _format_bounds_line(result: CheckResult, width: int) -> str:
     cuts = sorted((cut for cut in result.cuts if cut.count), key=lambda cut: -cut.count)
     if not cuts:
         return ""
-    prefix = f"Bounds: {pluralize(sum(cut.count for cut in cuts), 'step')} pruned by "
+    steps = "steps" if result.covering else pluralize(sum(cut.count for cut in cuts), "step")
+    prefix = f"Bounds: {steps} pruned by "
     conditions = [printable(" ".join(cut.condition.split())) for cut in cuts]
     names = list(dict.fromkeys(name for cut in cuts for name in _bound_names(cut, result)))
     # Ordered from most to least informative.

@@ -40,11 +40,17 @@ def shrink_failure(
 ) -> WalkFailure:
     """Shorten a counterexample found by a random walk, if possible. `safety` lists the compiled safety properties."""
     failure = _shrink_by_shortcuts(kernel, failure, deadlock)
-    if failure.violation.is_any_invariant:
-        shorter = _StepRemover(model, kernel, safety, failure).shrink()
-        if len(shorter.path) < len(failure.path):
-            return _shrink_by_shortcuts(kernel, shorter, deadlock)
-    return failure
+    shorter = remove_needless_steps(model, kernel, safety, failure)
+    return _shrink_by_shortcuts(kernel, shorter, deadlock) if len(shorter.path) < len(failure.path) else failure
+
+
+def remove_needless_steps(
+    model: Model, kernel: Kernel, safety: Sequence[Property], failure: WalkFailure
+) -> WalkFailure:
+    """Remove steps from the path to a violated invariant or a reached goal. Return any other failure as it is."""
+    if failure.violation.kind not in ("invariant", "step_invariant", "reachable"):
+        return failure
+    return _StepRemover(model, kernel, safety, failure).shrink()
 
 
 def _shrink_by_shortcuts(kernel: Kernel, failure: WalkFailure, deadlock: bool) -> WalkFailure:
@@ -98,8 +104,8 @@ class _StepRemover:
             old = states[0]
             for words, new in zip(pairwise(packed), states[1:], strict=True):
                 number = search.expander.action_between(*words)
-                assert number is not None
-                name = self.kernel.system.actions[number].name
+                # The kernel names no action if an earlier step from the same state fails.
+                name = None if number is None else self.kernel.system.actions[number].name
                 step = find_step_between(self.model, old, new, name)
                 assert step is not None
                 assert step.state is not None
@@ -126,7 +132,7 @@ class _StepRemover:
 
     def _is_violated(self, old: State, new: State) -> bool:
         views = (old, new) if self.prop.is_step_invariant else (new,)
-        return not condition_holds(self.prop, *map(self.model._interpreter.at, views))
+        return condition_holds(self.prop, *map(self.model._interpreter.at, views)) == (self.prop.kind == "reachable")
 
     def _pack_failure(self, state: State, steps: Sequence[Transition]) -> WalkFailure:
         path = [self.kernel.codec.encode(s) for s in (state, *(step.state for step in steps)) if s is not None]

@@ -156,6 +156,12 @@ class Walker:
         progress = islice(self._step_in_lockstep(replace(block, first=walk, count=1)), steps + 1)
         return [tuple(self.states[: self.words]) for _ in progress]
 
+    def states_of(self, block: WalkBlock) -> Iterator[PackedState]:
+        """Yield the states of all walks of a block, step by step."""
+        for _, active in self._step_in_lockstep(block):
+            starts = range(0, active * self.words, self.words)
+            yield from dict.fromkeys(tuple(self.states[start : start + self.words]) for start in starts)
+
     def _step_in_lockstep(self, block: WalkBlock) -> Iterator[tuple[int, int]]:
         """Advance a block's walks, yielding the step count and the number of active walks before each step."""
         starts = (ctypes.c_uint64 * (len(block.starts) * self.words))(*chain.from_iterable(block.starts))

@@ -207,6 +207,12 @@ def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
     speed = f"{format_rate(states.distinct / seconds.explore)} distinct states/s" if seconds.explore > 0 else ""
     phases = {"load": seconds.load, "compile": seconds.compile, "explore": seconds.explore}
     times = ", ".join(f"{phase} {format_duration(duration)}" for phase, duration in phases.items())
+    if result.covering is not None:
+        return [
+            ("stored states", f"{states.distinct:,}", "by the covering search; more states are reachable"),
+            ("time", format_duration(seconds.total), times),
+            ("memory", format_bytes(result.memory_bytes), ""),
+        ]
     rows = [
         ("distinct states", f"{states.distinct:,}", f"{states.generated:,} generated"),
         ("depth", f"{states.depth:,}", "states on the longest shortest path"),

@@ -67,12 +67,12 @@ def suggest_next_steps(
             simulate = shell_command("simulate", _CheckScopeOptions.from_check(options), params)
             if options.along is not None:
                 return [SuggestedCommand("simulate along", simulate)]
-            options = replace(options, reduce=False)
+            options = replace(options, reduce=False, strategy=None)
             example = _example_first_step(model, has_states=result.states.distinct > 0)
             constrained = shell_command("check", replace(options, along=f"{example}, ..."), params)
             steps = [SuggestedCommand("simulate", simulate), SuggestedCommand("check along", constrained)]
             is_temporal = any(prop.is_temporal for prop in selected_properties(model, options.only))
-            if cause == "memory" and not is_temporal and not result.is_interpreted:
+            if cause == "memory" and not is_temporal and not result.is_interpreted and result.covering is None:
                 steps.insert(0, _suggest_disk_search(options, params, "use disk", Path("levels")))
             return steps
     liveness = suggest_liveness(type(model), options.model)
@@ -86,7 +86,7 @@ def suggest_reduce(
     cause = result.verdict.cause if isinstance(result.verdict, Inconclusive) else None
     is_long = result.seconds.explore >= LONG_SEARCH_SECONDS
     is_excluded = options.reduce or options.deadlock or options.audit or options.coverage or options.along is not None
-    if is_excluded or result.is_interpreted or result.trace is not None:
+    if is_excluded or result.covering or result.is_interpreted or result.trace is not None:
         return []
     if not (is_long or cause in ("states", "time", "memory")):
         return []

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal, TypeAlias
+from typing import Literal, TypeAlias, get_args
 
+from quorate.data.results import Strategy
 from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate_reports.cli.options import (
     ENGINE,
@@ -64,6 +65,14 @@ class CheckOptions:
     faults: FaultBudgets | None = faults_option()
     folder: Path | None = folder_option()
     report: Path | None = option("--report", "Also write an HTML report.", metavar="FILE", type=Path, rerun=False)
+    strategy: Strategy | None = option(
+        "--strategy",
+        "exact lists every state. cover stores only the states with the most messages, and decides safety.  "
+        "[default: exact]",
+        metavar="NAME",
+        choices=get_args(Strategy),
+        group=ENGINE,
+    )
     deadlock: bool = option(
         "--deadlock", "Report database deadlocks and states with no enabled step.", default=False, group=ENGINE
     )

@@ -19,7 +19,7 @@ def should_spill(verdict: Verdict, properties: Iterable[Property], options: Chec
     respected, and under a time limit a restart on disk would explore fewer states."""
     if not isinstance(verdict, Inconclusive) or verdict.cause != "memory":
         return False
-    needs_memory = options.audit or options.reduce or options.along is not None
+    needs_memory = options.audit or options.reduce or options.along is not None or options.strategy == "cover"
     needs_memory = needs_memory or any(prop.is_temporal for prop in properties)
     is_limited = options.max_memory is not None or options.max_time is not None
     return not (needs_memory or is_limited or options.store is not None)

@@ -33,8 +33,10 @@ SAMPLE_WORK = DEFAULT_WORK // 7
 """The part of the default budget that goes into a sample."""
 FORECAST_SHARE = 0.7
 """The share of the average cost so far that later states are assumed to need."""
+STEPS_PER_COVERING_LEVEL = 4
+"""The typical number of steps that a covering search takes at once."""
 
-Counted = Literal["all states", "some transient states", "reduced states", "a part"]
+Counted = Literal["all states", "some transient states", "reduced states", "covering states", "a part"]
 """What the count of a search includes. Only the last is the count of an incomplete search."""
 
 
@@ -162,7 +164,8 @@ class _RecheckRun:
             if self.budget.total <= DEFAULT_WORK:
                 self.budget.reduce_to(SAMPLE_WORK)
             with suppress(OutOfWork):
-                self.comparison.sample(self.result.states.depth)
+                stride = STEPS_PER_COVERING_LEVEL if self.counted == "covering states" else 1
+                self.comparison.sample(stride * self.result.states.depth)
             return False
         return True
 
@@ -184,10 +187,13 @@ class _RecheckRun:
             # Give up as soon as the cost so far shows that the remaining states will not fit.
             average_cost = (units - self.budget.remaining) / total
             self.budget.require(average_cost * (distinct - total) * FORECAST_SHARE)
+            if self.counted == "covering states":
+                # There is no forecast, and the first levels alone would be a poor sample.
+                self.budget.require(SAMPLE_WORK)
         if self.counted == "reduced states":
             return
         has_other_bounds = pruned is not None and not self.result.cuts
-        has_other_count = not total - transient <= distinct <= total
+        has_other_count = self.counted != "covering states" and not total - transient <= distinct <= total
         if self.warned and (has_other_bounds or has_other_count):
             # The successors of each state have been compared, which leaves the initial states and pruned steps.
             self.comparison.differing = self.comparison.differing or set(self.warned)

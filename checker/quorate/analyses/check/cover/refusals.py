@@ -1,0 +1,56 @@
+"""The options, properties and code that the covering search cannot decide."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+from quorate.compiler.build import ModelBuild
+from quorate.compiler.check_declarations import declaration_span
+from quorate.data.errors import Span, UsageError, join_names
+from quorate.extension_table import BACK_ENDS
+from quorate.host import shell
+from quorate.language.loading.property_selection import non_temporal_properties
+from quorate.language.properties.base import Property
+from quorate.language.types import version_types
+from quorate.search.options import SearchOptions
+
+USE_EXACT = "use --strategy exact"
+
+
+def validate_cover_options(options: SearchOptions, *, reduce: bool, along: str | None) -> None:
+    conflicts = (
+        (options.deadlock, "--deadlock", "a state with more messages can hide a deadlock"),
+        (options.limits.max_depth is not None, "--max-depth", "it takes many steps at once"),
+        (options.store is not None, "--store", "it runs in memory"),
+        (options.with_digest, "with_digest", "it does not list the reachable states"),
+        (reduce, "--reduce", "it has its own reductions"),
+        (along is not None, "--along", "it takes many steps at once"),
+    )
+    for is_set, name, cause in conflicts:
+        if is_set:
+            raise UsageError(
+                f"--strategy cover cannot be used with {name}: {cause}", hint=f"leave out {name}, or {USE_EXACT}"
+            )
+
+
+def validate_cover_model(build: ModelBuild, selected: Sequence[Property]) -> None:
+    """Raise UsageError unless the covering search can decide the selected properties of a model."""
+    if sys.platform in BACK_ENDS:
+        raise UsageError("--strategy cover does not run in a browser", hint=USE_EXACT)
+    if temporal := [prop.name for prop in selected if prop.is_temporal]:
+        only = [word for prop in non_temporal_properties(selected) for word in ("--only", prop.name)]
+        hint = f"add {shell.join_command(only)}, or {USE_EXACT}" if only else USE_EXACT
+        raise UsageError(f"--strategy cover cannot decide {join_names(temporal)}: it decides only safety", hint=hint)
+    for name, kind in build.model._meta.variables.items():
+        if version_types(kind):
+            raise refusal(f"the Version in {name}", declaration_span(build.model, name))
+    if (fallback := build.fallback(selected)) is not None:
+        detail = "" if fallback.note is None else f": {fallback.note.message}"
+        raise UsageError(f"--strategy cover needs compiled code{detail}", hint=f"rewrite that code, or {USE_EXACT}")
+
+
+def refusal(subject: str, span: Span | None) -> UsageError:
+    location = "" if span is None else f" ({Path(span.path).name}:{span.line})"
+    return UsageError(f"--strategy cover does not support {subject}{location}", hint=USE_EXACT)

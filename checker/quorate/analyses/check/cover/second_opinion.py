@@ -1,0 +1,87 @@
+"""The test of a complete covering search against the unreduced model, whose kernel uses none of the side conditions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import closing, suppress
+from typing import NoReturn
+
+from quorate.analyses.simulate.walks import WalkBlock, Walker
+from quorate.data.errors import BUG_REPORT_HINT, InternalError
+from quorate.search.bfs import BreadthFirstSearch, Violation
+from quorate.search.cover.search import CoveringSearch
+from quorate.search.limits import Limits, StopAtLimit
+from quorate.search.options import SearchOptions
+
+SEED = 1
+MIN_WALK_DEPTH = 200
+MIN_WALKS = 32
+MAX_WALKS = 1024
+STATES_PER_WALK = 1000
+"""A search gets one more walk for this many stored states."""
+MAX_AUDITED_STATES = 500_000
+MAX_AUDITED_WORDS = 50_000_000
+
+
+class CoverAuditor:
+    """A checker of `cover`, whose claims are in `space.stats`. Each method raises InternalError for a miss, and
+    otherwise returns the number of states that it has confirmed. `poll` may raise to stop it."""
+
+    def __init__(self, space: BreadthFirstSearch, cover: CoveringSearch, poll: Callable[[], None]) -> None:
+        self.space = space
+        self.cover = cover
+        self.poll = poll
+
+    def confirm_walks(self) -> int:
+        engine = self.cover.engine
+        walker = Walker(self.space.kernel, SEED, max(MIN_WALK_DEPTH, 2 * engine.depth))
+        block = WalkBlock(0, min(MAX_WALKS, MIN_WALKS + engine.stored // STATES_PER_WALK), self.space.initial)
+        count = self._confirm_states(walker.states_of(block))
+        results = walker.run_block(block)
+        self._confirm_findings([results.failure.violation] if results.failure else [], results.witnesses)
+        self._confirm_counts(results.counts[1::2], results.cuts, results.dropped, is_complete=False)
+        return count
+
+    def confirm_exact_search(self) -> int:
+        space = self.space
+        max_states = min(MAX_AUDITED_STATES, MAX_AUDITED_WORDS // space.kernel.layout.words)
+        limits = Limits(max_states, max_memory=space.limits.max_memory)
+        options = SearchOptions(limits, space.interrupted, keep_going=True, threads=space.threads)
+        with closing(BreadthFirstSearch(space.kernel, space.initial, space.dropped, options)) as exact:
+            with suppress(StopAtLimit):
+                exact.run()
+            stats = exact.stats
+            self._confirm_findings(stats.violations, stats.witnesses)
+            self._confirm_counts(stats.generated, stats.cuts, stats.dropped, is_complete=exact.is_fully_expanded)
+            return self._confirm_states(map(exact.store.state, range(exact.store.count)))
+
+    def _confirm_states(self, states: Iterable[Sequence[int]]) -> int:
+        count = 0
+        for state in states:
+            self.poll()
+            if not self.cover.covers(state):
+                kernel = self.space.kernel
+                _disagree(f"no stored state covers\n{kernel.codec.decode(state, dict(kernel.system.variables))}")
+            count += 1
+        return count
+
+    def _confirm_findings(self, violations: Iterable[Violation], goals: Iterable[int]) -> None:
+        stats = self.space.stats
+        reported = {(violation.kind, violation.property) for violation in stats.violations}
+        if any((violation.kind, violation.property) not in reported for violation in violations):
+            _disagree("it missed a violation or an error")
+        if not stats.witnesses.keys() >= set(goals):
+            _disagree("it missed a goal")
+
+    def _confirm_counts(
+        self, fired: Sequence[int], cuts: Sequence[int], dropped: Sequence[int], *, is_complete: bool
+    ) -> None:
+        stats = self.space.stats
+        for ours, theirs in (stats.generated, fired), (stats.cuts, cuts), (stats.dropped, dropped):
+            for claimed, actual in zip(ours, theirs, strict=False):
+                if (actual and not claimed) or (is_complete and claimed and not actual):
+                    _disagree("other actions fire, or other bounds prune steps")
+
+
+def _disagree(detail: str) -> NoReturn:
+    raise InternalError(f"the covering search disagrees with the unreduced model: {detail}", hint=BUG_REPORT_HINT)

@@ -1,0 +1,234 @@
+"""The steps of one actor, from a whole set of tally values at once.
+
+A step depends only on its actor's view, one tally value and one message, so the model's code runs once for each such
+triple. A *quiet* step changes only tallies. The other steps with the same effect form a *move*.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from quorate.codegen.native.primitives import Words, copy_of, new_words, set_bits, words_from, words_of
+from quorate.codegen.native.tables import WordTable, add_bit, has_bit, intersect, remove_bit
+from quorate.search.cover.engine.model_code import (
+    ACTION,
+    DISCARD,
+    FAILED,
+    LENGTH,
+    OUTCOME,
+    PRUNED,
+    SITE,
+    SUCCESSOR,
+    TAKEN,
+)
+from quorate.search.cover.engine.parts import CoverState, KeyView, StateParts, TallySet
+
+
+@dataclass
+class StepEffect:
+    """What a step does apart from its tallies. `changes` has the numbers of the messages that it sends or discards."""
+
+    view: KeyView
+    fails: bool
+    site: int
+    changes: Words
+    change_count: int
+    discards: bool = False
+    targets: list[int] = field(default_factory=list)
+
+    def change_messages(self, messages: Words) -> None:
+        for index in range(self.change_count):
+            change = self.changes[index]
+            if change & DISCARD:
+                remove_bit(messages, change ^ DISCARD)
+            else:
+                add_bit(messages, change)
+
+    def sends_beyond(self, messages: Words) -> bool:
+        """Return True if an effect that only sends adds to the messages."""
+        index = 0
+        while index < self.change_count and has_bit(messages, self.changes[index]):
+            index += 1
+        return index < self.change_count
+
+
+@dataclass
+class LocalStep:
+    """A step that receives `message`, and leaves the tallies with `value`. A quiet step has no `effect`."""
+
+    message: int
+    value: int
+    effect: StepEffect | None
+    action: int
+
+
+@dataclass
+class LocalState:
+    """A view together with a tally value. `steps` has its steps for all `delivered` messages."""
+
+    view: KeyView
+    value: int
+    bits: Words
+    delivered: Words
+    steps: list[LocalStep] = field(default_factory=list)
+    probed: int = 0
+
+
+@dataclass
+class ActorMove:
+    """An effect, with the tally values that it can end in. `keeps_values` is true if those include the closure."""
+
+    effect: StepEffect
+    tallies: TallySet
+    keeps_values: bool
+
+
+@dataclass
+class ActorClosure:
+    """The tally values that quiet steps reach, and the moves from them. `sends` are the moves that only send."""
+
+    tallies: TallySet
+    sends: list[ActorMove] = field(default_factory=list)
+    others: list[ActorMove] = field(default_factory=list)
+
+
+@dataclass
+class MoveFinder:
+    """The memoized steps of a model. `fired` and `pruned` count the distinct ones by action and by site."""
+
+    parts: StateParts
+    fired: list[int]
+    pruned: list[int]
+    question: Words
+    local_states: list[LocalState] = field(default_factory=list)
+    local_table: WordTable[LocalState] = field(default_factory=WordTable)
+    effect_table: WordTable[StepEffect] = field(default_factory=WordTable)
+    closure_table: WordTable[ActorClosure] = field(default_factory=WordTable)
+    reached: list[int] = field(default_factory=list)
+    effects: list[StepEffect] = field(default_factory=list)
+    description: list[int] = field(default_factory=list)
+    mark: int = 0
+
+    def closure(self, view: KeyView, state: CoverState) -> ActorClosure:
+        """Return the closure of the actor that has a view of a state."""
+        tallies = state.tallies[view.actor.number]
+        inbox = words_from(self.question, 2)
+        words = self.parts.message_words
+        intersect(inbox, state.messages, view.actor.inbox, words)
+        # The question must stay the same when more messages are numbered.
+        while words and not inbox[words - 1]:
+            words -= 1
+        self.question[0] = view.number
+        self.question[1] = tallies.number
+        item = self.closure_table.item(self.question, 2 + words)
+        if item.value is None:
+            item.value = self._close(view, tallies, inbox)
+            self.question[1] = item.value.tallies.number
+            closed = self.closure_table.item(self.question, 2 + words)
+            if closed.value is None:
+                closed.value = item.value
+        return item.value
+
+    def _close(self, view: KeyView, tallies: TallySet, inbox: Words) -> ActorClosure:
+        self.mark += 1
+        for index in range(tallies.size):
+            self._reach(tallies.values[index])
+        for value in self.reached:  # the list grows
+            local = self.local_state(view, value)
+            self._deliver_new(local, inbox)
+            self.parts.code.spend(1)
+            for step in local.steps:
+                if not has_bit(inbox, step.message):
+                    continue
+                if step.effect is None:
+                    self._reach(step.value)
+                    continue
+                if not step.effect.targets:
+                    self.effects.append(step.effect)
+                step.effect.targets.append(step.value)
+        closure = ActorClosure(self.parts.tally_set(self.reached))
+        for effect in self.effects:
+            targets = self.parts.tally_set(effect.targets)
+            if effect.view is view and not effect.discards and not effect.fails:
+                closure.sends.append(ActorMove(effect, targets, closure.tallies.is_subset(targets)))
+            else:
+                closure.others.append(ActorMove(effect, targets, False))
+        self.effects.clear()
+        return closure
+
+    def _reach(self, number: int) -> None:
+        value = self.parts.values[number]
+        if value.mark != self.mark:
+            value.mark = self.mark
+            self.reached.append(number)
+
+    def local_state(self, view: KeyView, value: int) -> LocalState:
+        item = self.local_table.item_of_pair(view.number, value)
+        if item.value is None:
+            bits = copy_of(view.bits, self.parts.code.words)
+            for word in range(self.parts.code.words):
+                bits[word] |= self.parts.values[value].bits[word]
+            item.value = LocalState(view, value, bits, new_words(self.parts.message_room))
+            self.local_states.append(item.value)
+        return item.value
+
+    def _deliver_new(self, local: LocalState, inbox: Words) -> None:
+        for word in range(self.parts.message_words):
+            for bit in set_bits(inbox[word] & ~local.delivered[word]):
+                self._deliver(local, 64 * word + bit)
+            local.delivered[word] |= inbox[word]
+
+    def _deliver(self, local: LocalState, message: int) -> None:
+        code = self.parts.code
+        end = code.list_steps(local.bits, local.view.actor.number, self.parts.messages[message].code)
+        position = 0
+        while position < end:
+            record = words_from(code.output, position)
+            position += record[LENGTH]
+            if record[OUTCOME] == PRUNED:
+                self.pruned[record[SITE]] += 1
+            elif record[OUTCOME] == FAILED:
+                local.steps.append(LocalStep(message, local.value, self._effect(local.view, record), record[ACTION]))
+            else:
+                self._add_step(local, message, record)
+
+    def _add_step(self, local: LocalState, message: int, record: Words) -> None:
+        self.fired[record[ACTION]] += 1
+        actor = local.view.actor
+        successor = words_from(record, SUCCESSOR)
+        self.parts.reset_dead_fields(actor, successor)
+        view = self.parts.view(actor, successor)
+        value = self.parts.value(actor, successor)
+        if view is not local.view:
+            self.parts.link(local.view, view)
+        if view is not local.view or record[LENGTH] > SUCCESSOR + self.parts.code.words:
+            local.steps.append(LocalStep(message, value, self._effect(view, record), record[ACTION]))
+        elif value != local.value:
+            local.steps.append(LocalStep(message, value, None, record[ACTION]))
+
+    def _effect(self, view: KeyView, record: Words) -> StepEffect:
+        description = self.description
+        description.clear()
+        description.append(view.number)
+        description.append(record[OUTCOME])
+        description.append(record[SITE])
+        header = len(description)
+        flags = 0
+        if record[OUTCOME] == TAKEN:
+            for index in range(SUCCESSOR + self.parts.code.words, record[LENGTH]):
+                flag = record[index] & DISCARD
+                description.append(self.parts.message(record[index] ^ flag) | flag)
+                flags |= flag
+        item = self.effect_table.item(words_of(description), len(description))
+        if item.value is None:
+            changes = words_from(item.key, header)
+            fails = record[OUTCOME] == FAILED
+            item.value = StepEffect(view, fails, record[SITE], changes, len(description) - header, flags != 0)
+        return item.value
+
+    def take(self, state: CoverState, move: ActorMove) -> None:
+        view = move.effect.view
+        for word in range(self.parts.code.words):
+            state.key[word] = state.key[word] & ~view.actor.view[word] | view.bits[word]
+        state.tallies[view.actor.number] = move.tallies
+        move.effect.change_messages(state.messages)

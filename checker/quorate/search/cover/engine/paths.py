@@ -1,0 +1,158 @@
+"""The single steps behind a finding. They are recovered backward, which leaves out the sends that it does not need."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from quorate.codegen.native.primitives import Words, copy_into, copy_of, new_words
+from quorate.codegen.native.tables import add_bit, has_bit, remove_bit
+from quorate.search.cover.engine.antichains import StoredState
+from quorate.search.cover.engine.findings import OVERFLOW, CoverFinding
+from quorate.search.cover.engine.main_loop import CoverEngine
+from quorate.search.cover.engine.model_code import DISCARD
+from quorate.search.cover.engine.moves import ActorMove, LocalStep
+from quorate.search.cover.engine.parts import KeyView
+from quorate.search.cover.engine.saturation import StateChange, saturate
+from quorate.search.cover.engine.symmetry import IDENTITY
+
+
+@dataclass
+class PathStep:
+    """A step with the view and the tally value that it ends in. `messages` has the number of the message that it
+    receives, followed by those that it sends or discards."""
+
+    action: int
+    view: KeyView
+    value: int
+    messages: list[int] = field(default_factory=list)
+
+
+@dataclass
+class ValueEdge:
+    source: int
+    step: LocalStep
+
+
+@dataclass
+class CoverPath:
+    """The `steps` to a finding, last first. They start with the tally `values` and need the messages `needed`."""
+
+    engine: CoverEngine
+    needed: Words
+    values: list[int] = field(default_factory=list)
+    steps: list[PathStep] = field(default_factory=list)
+    initial: int = 0
+
+    def undo_stored(self, stored: StoredState, parent: StoredState) -> None:
+        engine = self.engine
+        orbit = engine.step(parent, stored.move)
+        log: list[StateChange] = []
+        # Closures are memoized, so saturation repeats itself exactly.
+        saturate(engine.moves, engine.canonical_successor(orbit), orbit.antichain.views, log)
+        while log:
+            self.undo_if_needed(log.pop())
+        permutation = stored.permutation
+        while permutation != IDENTITY:
+            member = engine.store.group.members[permutation]
+            self.transpose(member.swap)
+            permutation = member.parent
+        if stored.move is not None:
+            self.undo_if_needed(change_by(parent, stored.move))
+
+    def undo_if_needed(self, change: StateChange) -> None:
+        actor = change.view.actor.number
+        had_value = change.before.tallies[actor].contains(self.values[actor])
+        move = change.move
+        if move is None:
+            if not had_value:
+                self.undo_quiet_steps(change)
+        elif not had_value or move.effect.view is not change.view or self.needs_sends(move, change.before.messages):
+            self.undo_move(change, move)
+
+    def needs_sends(self, move: ActorMove, present: Words) -> bool:
+        for index in range(move.effect.change_count):
+            message = move.effect.changes[index] & ~DISCARD
+            if has_bit(self.needed, message) and not has_bit(present, message):
+                return True
+        return False
+
+    def undo_move(self, change: StateChange, move: ActorMove) -> None:
+        sources = change.before.tallies[change.view.actor.number]
+        target = self.values[change.view.actor.number]
+        best: ValueEdge | None = None
+        # A value with a lower number tends to take fewer steps to reach.
+        for index in range(sources.size):
+            for step in self.engine.moves.local_state(change.view, sources.values[index]).steps:
+                is_match = step.effect is move.effect and step.value == target
+                if best is None and is_match and has_bit(change.before.messages, step.message):
+                    best = ValueEdge(sources.values[index], step)
+        assert best is not None
+        self.prepend(best, move.effect.view)
+
+    def undo_quiet_steps(self, change: StateChange) -> None:
+        actor = change.view.actor.number
+        sources = change.before.tallies[actor]
+        edges: list[ValueEdge | None] = [None] * len(self.engine.parts.values)
+        queue: list[int] = []
+        for index in range(sources.size):
+            queue.append(sources.values[index])
+        for value in queue:  # the list grows
+            for step in self.engine.moves.local_state(change.view, value).steps:
+                if step.effect is None and edges[step.value] is None and has_bit(change.before.messages, step.message):
+                    edges[step.value] = ValueEdge(value, step)
+                    queue.append(step.value)
+        while not sources.contains(self.values[actor]):
+            edge = edges[self.values[actor]]
+            assert edge is not None
+            self.prepend(edge, change.view)
+
+    def prepend(self, edge: ValueEdge, view: KeyView) -> None:
+        step = PathStep(edge.step.action, view, edge.step.value)
+        step.messages.append(edge.step.message)
+        effect = edge.step.effect
+        if effect is not None:
+            for index in range(effect.change_count):
+                step.messages.append(effect.changes[index])
+                remove_bit(self.needed, effect.changes[index] & ~DISCARD)
+        add_bit(self.needed, edge.step.message)
+        self.values[view.actor.number] = edge.source
+        self.steps.append(step)
+
+    def transpose(self, swap: int) -> None:
+        parts = self.engine.parts
+        group = self.engine.store.group
+        needed = copy_of(self.needed, parts.message_room)
+        group.permute_messages(self.needed, needed, group.members[IDENTITY].following[swap])
+        images: list[int] = []
+        for actor in parts.actors:
+            images.append(parts.value_image(self.values[actor.images[swap].number], swap))
+        self.values = images
+        for step in self.steps:
+            step.view = parts.view_image(step.view, swap)
+            step.value = parts.value_image(step.value, swap)
+            for index in range(len(step.messages)):
+                flag = step.messages[index] & DISCARD
+                step.messages[index] = parts.messages[step.messages[index] ^ flag].images[swap] | flag
+
+
+def change_by(source: StoredState, move: ActorMove) -> StateChange:
+    assert source.antichain is not None
+    return StateChange(source.antichain.views[move.effect.view.actor.number], source.state, move)
+
+
+def path_to_finding(engine: CoverEngine, finding: CoverFinding) -> CoverPath:
+    stored = finding.stored
+    path = CoverPath(engine, new_words(engine.parts.message_room))
+    for tallies in stored.state.tallies:
+        path.values.append(tallies.values[0])
+    if finding.kind == OVERFLOW:
+        copy_into(path.needed, stored.state.messages, engine.parts.message_words)
+    if finding.move is not None:
+        path.values[finding.move.effect.view.actor.number] = finding.move.tallies.values[0]
+        path.undo_move(change_by(stored, finding.move), finding.move)
+    while stored.parent is not None:
+        path.undo_stored(stored, stored.parent)
+        stored = stored.parent
+    while engine.initial[path.initial] is not stored:
+        path.initial += 1
+    return path

@@ -1,0 +1,123 @@
+"""The side conditions of the covering search. A cell that meets none of them stays in the key, which is exact."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Collection, Mapping
+from typing import Any
+
+from quorate.codegen.packing.layout import width
+from quorate.compiler import ir
+from quorate.compiler.ir_walk import walk_ir
+from quorate.data.covering import KeptMessages
+from quorate.data.errors import Span
+from quorate.language.types import NetworkType, NodeType, Type
+from quorate.search.cover.accesses import CellAccess, StateCell, actor_type, cells_of, find_accesses
+from quorate.search.cover.engine.model_code import MAX_CHANNELS, MAX_MESSAGE_BITS
+
+WRITE_WEIGHT = 10
+"""How much more than a read a write suggests that its key is the actor."""
+
+
+class CoverPlan:
+    """The way in which the covering search treats each cell of a system.
+
+    `declared` has the types of the model's variables, and `span_of` locates a member of the model.
+    """
+
+    def __init__(self, system: ir.System, declared: Mapping[str, Type], span_of: Callable[[str], Span | None]) -> None:
+        self.system = system
+        self._span_of = span_of
+        self.cells = {cell: kind for n in range(len(system.variables)) for cell, kind in cells_of(system, n).items()}
+        self.accesses = [find_accesses(system, action) for action in system.actions]
+        self.actors = [_choose_actor(accesses) for accesses in self.accesses]
+        """The actor of each action, in terms of its arguments. None is the one actor of all other actions."""
+        self._uses = defaultdict[StateCell, list[tuple[Any, ir.Expr | None, CellAccess]]](list)
+        for action, actor, accesses in zip(system.actions, self.actors, self.accesses, strict=True):
+            for access in accesses:
+                self._uses[access.cell].append((action, actor, access))
+        for prop in (*system.properties, *system.constraints):
+            for access in find_accesses(system, prop):
+                self._uses[access.cell].append((prop, None, access))
+        networks = {n: kind for n, kind in enumerate(declared.values()) if isinstance(kind, NetworkType)}
+        self.channels: list[StateCell] = []
+        """The message types that are compared by inclusion."""
+        self.kept: list[KeptMessages] = []
+        for variable, network in networks.items():
+            self._classify_messages(variable, network)
+        self.tallies: list[StateCell] = []
+        self.dead_fields: list[Any] = []
+
+    def owner_type(self, cell: StateCell) -> Type | None:
+        return actor_type(self.system.variables[cell.variable][1])
+
+    def capacity(self, variable: int) -> int | None:
+        return getattr(self.system.variables[variable][1], "capacity", None)
+
+    def name(self, cell: StateCell) -> str:
+        if isinstance(cell.part, int):
+            return self.cells[cell].describe()
+        variable = self.system.variables[cell.variable][0]
+        return variable if cell.part is None else f"{variable}.{cell.part}"
+
+    # -- messages
+
+    def _classify_messages(self, variable: int, network: NetworkType) -> None:
+        name = self.system.variables[variable][0]
+        if network.form != "set":
+            self.kept.append(KeptMessages(name, "bag" if network.form == "bag" else "fifo", self._span_of(name)))
+            return
+        obstacles = {cell: self._obstacle(cell) for cell in cells_of(self.system, variable)}
+        self.kept += filter(None, obstacles.values())
+        qualified = [cell for cell, obstacle in obstacles.items() if obstacle is None]
+        if len(self.channels) + len(qualified) > MAX_CHANNELS:
+            self.kept.append(KeptMessages(name, "size", self._span_of(name)))
+        elif self.capacity(variable) is None or self._shows_overflow(variable, qualified):
+            self.channels += qualified
+        elif qualified:
+            self.kept.append(KeptMessages(name, "capacity", self._span_of(name)))
+
+    def _obstacle(self, cell: StateCell) -> KeptMessages | None:
+        """Return why a state with more of these messages may not simulate one with fewer, or None if it does."""
+        for part, _, access in self._uses[cell]:
+            if access.mode not in ("add", "discard", "receive"):
+                span = self._span_of(part.name) if access.site is None else self.system.sites[access.site].span
+                return KeptMessages(self.name(cell), "read", span, part.name)
+        if width(self.cells[cell]) > MAX_MESSAGE_BITS:
+            return KeptMessages(self.name(cell), "size", self._span_of(self.system.variables[cell.variable][0]))
+        return None
+
+    def _shows_overflow(self, variable: int, qualified: Collection[StateCell]) -> bool:
+        """Return True if each overflow of a capacity leaves too many messages in a state that the search reaches."""
+        if len(qualified) < len(cells_of(self.system, variable)) or any(map(self._is_discarded, qualified)):
+            return False
+        return not self.system.constraints and not any(_may_stop_after_send(a, variable) for a in self.system.actions)
+
+    def _is_discarded(self, cell: StateCell) -> bool:
+        return any(access.mode == "discard" for _, _, access in self._uses[cell])
+
+
+def _choose_actor(accesses: Collection[CellAccess]) -> ir.Expr | None:
+    """Return the key at which an action does most of its work. Any choice is sound."""
+    weights = Counter[ir.Expr]()
+    for access in accesses:
+        if access.key is not None:
+            weights[access.key] += WRITE_WEIGHT if access.mode == "write" else 1
+    return max(weights, key=lambda key: (isinstance(key.type, NodeType), weights[key]), default=None)
+
+
+def is_at_actor(access: CellAccess, actor: ir.Expr | None) -> bool:
+    return actor is not None and access.key == actor
+
+
+def _may_stop_after_send(action: ir.ActionIR, network: int) -> bool:
+    def is_send(node: object) -> bool:
+        return isinstance(node, ir.Update) and node.target.variable == network
+
+    has_sent = False
+    for node in walk_ir(action.body):
+        # Each statement of a loop follows the sends of the previous iteration.
+        has_sent |= any(map(is_send, walk_ir(node))) if isinstance(node, ir.For) else is_send(node)
+        if has_sent and isinstance(node, ir.Guard) and node.kind != "assert":
+            return True
+    return False

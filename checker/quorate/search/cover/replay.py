@@ -1,0 +1,98 @@
+"""The execution of the model that leads to a finding of a covering search, replayed in CPython."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from quorate.codegen.kernel import Kernel
+from quorate.codegen.packing.buffers import join_words
+from quorate.compiler import ir
+from quorate.compiler.ir_walk import walk_ir
+from quorate.data.errors import BUG_REPORT_HINT, InternalError
+from quorate.execution.state_estimation import StepPattern, candidate_steps
+from quorate.language.model import Model
+from quorate.language.state import State
+from quorate.search.bfs import Violation
+from quorate.search.cover.engine.findings import IN_STATE, OVERFLOW, CoverFinding
+from quorate.search.cover.engine.model_code import DISCARD, FIRST_SITE
+from quorate.search.cover.engine.paths import CoverPath, PathStep, path_to_finding
+from quorate.search.cover.search import CoveringSearch
+
+PackedState = tuple[int, ...]
+
+
+class FindingReplayer:
+    """A builder of paths for a search that has ended. `kernel` is that of the exact search."""
+
+    def __init__(self, model: Model, kernel: Kernel, search: CoveringSearch) -> None:
+        self.model = model
+        self.kernel = kernel
+        self.search = search
+        self._messages = search.engine.parts.messages
+        self._values = search.engine.parts.values
+
+    def replay(self, finding: CoverFinding) -> tuple[list[PackedState], Violation]:
+        """Return the states up to a finding, and what happens there. If a network overflows on the way, return that."""
+        found: CoverPath = self.search.program.call(path_to_finding, self.search.engine, finding)
+        path = [tuple(self.search.initial[found.initial])]
+        state = self.kernel.codec.decode(path[0], self.model._meta.variables)
+        steps = found.steps[::-1]
+        site = finding.value - FIRST_SITE if finding.value >= FIRST_SITE else None
+        ends_in_failing_step = site is not None and finding.kind != IN_STATE
+        for step in steps[:-1] if ends_in_failing_step else steps:
+            successor = self._take(state, path[-1], step)
+            if successor is None:
+                return path, Violation("fault", 0, action=step.action, site=self._site_of_send(step.action))
+            state = successor
+            path.append(self.kernel.codec.encode(state))
+        if finding.kind == OVERFLOW:
+            raise _mismatch("a network does not overflow")
+        if ends_in_failing_step:
+            return path, Violation("fault", 0, action=steps[-1].action, site=site)
+        if finding.kind != IN_STATE:
+            return path[:-1], Violation("step_invariant", 0, finding.number, steps[-1].action, path[-1])
+        if site is not None:
+            return path, Violation("fault", 0, finding.number, site=site)
+        is_goal = self.kernel.system.properties[finding.number].kind == "reachable"
+        return path, Violation("reachable" if is_goal else "invariant", 0, finding.number)
+
+    def _take(self, state: State, packed: PackedState, step: PathStep) -> State | None:
+        """Return the state after a step, or None if it overflows a capacity, which the engine does not enforce."""
+        action = self.kernel.system.actions[step.action]
+        received = self._messages[step.messages[0]].code
+
+        def has_message(arguments: Mapping[str, Any]) -> bool:
+            if not received or action.receives is None:
+                return True
+            message = next(iter(arguments.values()))
+            is_of_type = message._type.name == action.choices[0].domain.type.name
+            return is_of_type and self.search.layout.message_code(action.receives, message) == received
+
+        expected = self._expected(packed, step)
+        overflows = False
+        for transition in candidate_steps(self.model, state, StepPattern(action.name, has_message)):
+            overflows |= transition.fault is not None and transition.fault.kind == "capacity"
+            if transition.state and self.search.abstract(self.kernel.codec.encode(transition.state)) == expected:
+                return transition.state
+        if not overflows:
+            raise _mismatch(f"{action.name} cannot take a step of the counterexample")
+        return None
+
+    def _expected(self, packed: PackedState, step: PathStep) -> tuple[int, set[int]]:
+        """Return the local state and the messages after a step."""
+        words = self.search.layout.local.words
+        local, codes = self.search.abstract(packed)
+        actor = step.view.actor
+        for mask, bits in (actor.view, step.view.bits), (actor.tally_mask, self._values[step.value].bits):
+            local = local & ~join_words(mask[:words]) | join_words(bits[:words])
+        for change in step.messages[1:]:
+            (codes.discard if change & DISCARD else codes.add)(self._messages[change & ~DISCARD].code)
+        return local, codes
+
+    def _site_of_send(self, action: int) -> int:
+        return next(node.site for node in walk_ir(self.kernel.system.actions[action]) if isinstance(node, ir.Update))
+
+
+def _mismatch(detail: str) -> InternalError:
+    return InternalError(f"the covering search and Python disagree: in Python, {detail}", hint=BUG_REPORT_HINT)

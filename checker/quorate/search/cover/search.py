@@ -1,0 +1,145 @@
+"""The driver of a covering search: it compiles the model, runs the engine, and translates states for it."""
+
+from __future__ import annotations
+
+import ctypes
+import functools
+import math
+import time
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Any
+
+from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.native.program import WORD, NativeProgram
+from quorate.codegen.packing.buffers import join_words, split_words
+from quorate.codegen.units import SystemSource
+from quorate.language.types import NodeType
+from quorate.search.cover.engine.main_loop import CoverEngine
+from quorate.search.cover.engine.model_code import FUNCTION_NAMES, ModelCode
+from quorate.search.cover.engine.paths import path_to_finding
+from quorate.search.cover.layout import CoverLayout
+from quorate.search.cover.plan import CoverPlan
+from quorate.search.cover.steps_codegen import emit_model_code
+
+ENTRY_POINTS = (CoverEngine.add_initial, CoverEngine.run, CoverEngine.load, CoverEngine.covers, path_to_finding)
+FIRST_MESSAGE_ROOM = 16
+"""The words in a bitset of messages at first. A search that meets more messages starts again with larger ones."""
+MAX_GROUP_ORDER = 10_080
+"""The engine lists the permutations, so it uses only a subgroup of a larger symmetry group."""
+WORK_BEFORE_OPTIMIZING = 500_000
+"""The engine is optimized early, since the cache then has it for every model."""
+CALLS_PER_SAVED_SECOND = 10_000_000
+"""The approximate number of calls in which optimizing a model's code saves a second."""
+
+
+class _TooManyMessagesError(Exception):
+    pass
+
+
+class CoveringSearch:
+    """A covering search from packed `initial` states, of a model that is symmetric in the `nodes`.
+
+    `poll` is called several times a second, and `on_growth` with each new size of the memory. Either may raise, after
+    which the search cannot continue, but keeps its counts and findings.
+    """
+
+    def __init__(
+        self,
+        plan: CoverPlan,
+        initial: Sequence[Sequence[int]],
+        nodes: Sequence[NodeType],
+        cache_dir: Path | None,
+        poll: Callable[[], None] = lambda: None,
+        on_growth: Callable[[int], None] = lambda size: None,
+    ) -> None:
+        self.initial = initial
+        self.layout = CoverLayout(plan, _generators(nodes))
+        self._cache_dir = cache_dir
+        self._poll = poll
+        self._on_growth = on_growth
+        source = SystemSource(emit_model_code, self.layout.system, self.layout.shapes)
+        self._compile = functools.partial(compile_module, source, cache_dir, unroll=False)
+        self._code = self._compile(quick=True)
+        possible = 1 + sum(plan.cells[cell].cardinality for cell in plan.channels)
+        self._max_room = -(-possible // 64)
+        self._start(FIRST_MESSAGE_ROOM)
+
+    def _start(self, message_room: int) -> None:
+        def on_message_overflow() -> None:
+            raise _TooManyMessagesError
+
+        functions: list[Any] = [self._code.address(name) for name in FUNCTION_NAMES]
+        code = ModelCode(self.layout.local.words, len(self.layout.swaps), self._poll, *functions)
+        self.program = NativeProgram(ENTRY_POINTS, self._cache_dir)
+        room = min(message_room, self._max_room)
+        self.engine = self.program.copy(self.layout.new_engine(code, room, on_message_overflow))
+        self.program.on_growth = self._on_growth
+
+    def run(self, max_stored: int) -> bool:
+        """Continue until there is a new finding, or `max_stored` states. Return True if the search is complete."""
+        while True:
+            try:
+                for state in () if self.engine.round else self.initial:
+                    self._poll()
+                    self.engine.add_initial(*self._arguments(state))
+                return self.engine.run(max_stored)
+            except _TooManyMessagesError:
+                outgrown = self.program
+                self._start(2 * self.engine.parts.message_room)
+                outgrown.close()
+
+    def optimize_if_due(self, time_left: float | None) -> float:
+        """Optimize the engine or the model's code, once that would have paid off. Return the seconds that this took.
+        The search must be paused."""
+        code = self.engine.parts.code
+        start = time.perf_counter()
+        limit = math.inf if time_left is None else time_left
+        if (
+            self.program.code.quick
+            and code.work >= WORK_BEFORE_OPTIMIZING
+            and self.program.code.optimize_seconds < limit
+        ):
+            self.program.optimize()
+        if self._code.quick and self._code.optimize_seconds < min(code.calls / CALLS_PER_SAVED_SECOND, limit):
+            self._code = self._compile(quick=False)
+            for name in FUNCTION_NAMES:
+                setattr(code, name, self._code.address(name))
+        return time.perf_counter() - start
+
+    def covers(self, state: Sequence[int]) -> bool:
+        """Return True if a stored state covers a packed state of the model."""
+        try:
+            return self.engine.covers(*self._arguments(state))
+        except _TooManyMessagesError:
+            return False
+
+    def abstract(self, state: Sequence[int]) -> tuple[int, set[int]]:
+        """Return the local state of a packed state with its dead fields reset, and the codes of its messages."""
+        local, codes, count = self._arguments(state)
+        self.engine.load(local, codes, 0)
+        return join_words(local[: self.layout.local.words]), set(codes[:count])
+
+    def _arguments(self, state: Sequence[int]) -> tuple[Any, Any, int]:
+        local, codes = self.layout.split(state)
+        return _pointer_to(split_words(local, self.layout.local.words)), _pointer_to([*codes, 0]), len(codes)
+
+    def close(self) -> None:
+        self.program.close()
+
+
+def _pointer_to(words: Sequence[int]) -> Any:
+    return ctypes.cast((WORD * len(words))(*words), ctypes.POINTER(WORD))
+
+
+def _generators(nodes: Sequence[NodeType]) -> list[tuple[NodeType, int]]:
+    """Return the swaps of adjacent nodes that generate the symmetry group, or a subgroup within the limit."""
+    swaps = []
+    order = 1
+    for node in sorted(nodes, key=lambda node: -node.n):
+        for first in range(node.n - 1):
+            if order * (first + 2) > MAX_GROUP_ORDER:
+                break
+            order *= first + 2
+            swaps.append((node, first))
+    return swaps
