@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
 
 from quorate.codegen.packing.layout import width
@@ -11,8 +11,9 @@ from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.covering import KeptMessages
 from quorate.data.errors import Span
-from quorate.language.types import NetworkType, NodeType, Type
-from quorate.search.cover.accesses import CellAccess, StateCell, actor_type, cells_of, find_accesses
+from quorate.language.types import BagType, MapType, NetworkType, NodeType, SetType, Type
+from quorate.search.cover.accesses import CellAccess, FixedValues, StateCell, actor_type, cells_of, find_accesses
+from quorate.search.cover.dead_fields import ActorStep, DeadField, can_be_role, dead_roles, zero_names_a_node
 from quorate.search.cover.engine.model_code import MAX_CHANNELS, MAX_MESSAGE_BITS
 
 WRITE_WEIGHT = 10
@@ -45,8 +46,9 @@ class CoverPlan:
         self.kept: list[KeptMessages] = []
         for variable, network in networks.items():
             self._classify_messages(variable, network)
-        self.tallies: list[StateCell] = []
-        self.dead_fields: list[Any] = []
+        private = [cell for cell in self.cells if cell.variable not in networks and self._is_private(cell)]
+        self.tallies = [cell for cell in private if _is_collection(self.cells[cell])]
+        self.dead_fields = list(self._find_dead_fields(private))
 
     def owner_type(self, cell: StateCell) -> Type | None:
         return actor_type(self.system.variables[cell.variable][1])
@@ -96,6 +98,37 @@ class CoverPlan:
     def _is_discarded(self, cell: StateCell) -> bool:
         return any(access.mode == "discard" for _, _, access in self._uses[cell])
 
+    # -- private cells
+
+    def _is_private(self, cell: StateCell) -> bool:
+        """Return True if only the steps of its own actor access a cell."""
+        uses = self._uses[cell]
+        if not uses or isinstance(cell.part, int) or any(isinstance(part, ir.PropertyIR) for part, _, _ in uses):
+            return False
+        if self.owner_type(cell) is None:
+            return all(actor is None for _, actor, _ in uses)
+        return all(is_at_actor(access, actor) for _, actor, access in uses)
+
+    def _is_role(self, cell: StateCell) -> bool:
+        writes = ((access, actor) for _, actor, access in self._uses[cell] if access.mode != "read")
+        return can_be_role(self.cells[cell]) and all(is_at_actor(access, actor) for access, actor in writes)
+
+    def _find_dead_fields(self, private: Collection[StateCell]) -> Iterator[DeadField]:
+        roles = [cell for cell in self.cells if self.owner_type(cell) is not None and self._is_role(cell)]
+        steps = [
+            (ActorStep(action, actor, FixedValues(action)), {access.cell for access in accesses})
+            for action, actor, accesses in zip(self.system.actions, self.actors, self.accesses, strict=True)
+            if actor is not None
+        ]
+        for cell in private:
+            kind = self.cells[cell]
+            if cell in roles or zero_names_a_node(kind):
+                continue
+            for role in (role for role in roles if self.owner_type(role) == self.owner_type(cell)):
+                relevant = [step for step, accessed in steps if cell in accessed or role in accessed]
+                if values := dead_roles(relevant, cell, kind, role, self.cells[role].cardinality):
+                    yield DeadField(cell, role, values)
+
 
 def _choose_actor(accesses: Collection[CellAccess]) -> ir.Expr | None:
     """Return the key at which an action does most of its work. Any choice is sound."""
@@ -108,6 +141,10 @@ def _choose_actor(accesses: Collection[CellAccess]) -> ir.Expr | None:
 
 def is_at_actor(access: CellAccess, actor: ir.Expr | None) -> bool:
     return actor is not None and access.key == actor
+
+
+def _is_collection(kind: Type) -> bool:
+    return any(isinstance(part, SetType | MapType | BagType) for part in kind.walk())
 
 
 def _may_stop_after_send(action: ir.ActionIR, network: int) -> bool:
