@@ -15,6 +15,7 @@ from quorate.codegen.packing.layout import WORD, cell_layout, field_offset, occu
 from quorate.language.types import BoolType, NodeType, Type
 from quorate.search.cover.accesses import StateCell, cells_of
 from quorate.search.cover.engine.antichains import AntichainStore
+from quorate.search.cover.engine.dead_messages import MessageLiveness
 from quorate.search.cover.engine.findings import FindingLog, NetworkLimit
 from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.engine.model_code import CHANNEL_BITS, ModelCode
@@ -131,11 +132,12 @@ class CoverLayout:
         members = self._permutations()
         for actor in actors:
             actor.images = [actors[members[swap].actors[actor.number]] for swap in members[0].following]
+        maskable = _zeros(message_room)
         always_live = _zeros(message_room)
         limits: dict[int, NetworkLimit] = {}
         channel_masks: list[list[Words]] = [[]]
         for cell in plan.channels:
-            channel_masks.append([always_live])
+            channel_masks.append([maskable if cell in plan.maskable else always_live])
             if (capacity := plan.capacity(cell.variable)) is not None:
                 limit = limits.setdefault(cell.variable, NetworkLimit(_zeros(message_room), capacity))
                 channel_masks[-1].append(limit.messages)
@@ -144,8 +146,9 @@ class CoverLayout:
         moves = MoveFinder(parts, [0] * len(plan.actors), [0] * len(self.system.sites), _zeros(message_room + 2))
         group = SymmetryGroup(parts, members, _zeros(words * len(members)))
         store = AntichainStore(parts, group, always_live, _zeros(words), new_state(), new_state())
+        liveness = MessageLiveness(parts, moves, maskable)
         log = self._new_log(parts, list(limits.values()))
-        return CoverEngine(parts, moves, store, log, new_state(), new_state())
+        return CoverEngine(parts, moves, store, liveness, log, bool(plan.maskable), new_state(), new_state())
 
     def _new_log(self, parts: StateParts, limits: list[NetworkLimit]) -> FindingLog:
         numbers: dict[str, list[int]] = {"invariant": [], "reachable": [], "step_invariant": [], "constraint": []}

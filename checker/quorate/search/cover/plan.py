@@ -46,6 +46,7 @@ class CoverPlan:
         self.kept: list[KeptMessages] = []
         for variable, network in networks.items():
             self._classify_messages(variable, network)
+        self.maskable = [cell for cell in self.channels if self._may_be_dead(cell)]
         private = [cell for cell in self.cells if cell.variable not in networks and self._is_private(cell)]
         self.tallies = [cell for cell in private if _is_collection(self.cells[cell])]
         self.dead_fields = list(self._find_dead_fields(private))
@@ -97,6 +98,10 @@ class CoverPlan:
 
     def _is_discarded(self, cell: StateCell) -> bool:
         return any(access.mode == "discard" for _, _, access in self._uses[cell])
+
+    def _may_be_dead(self, cell: StateCell) -> bool:
+        # Even a message that has no effect takes up room.
+        return self.capacity(cell.variable) is None and not self._is_discarded(cell)
 
     # -- private cells
 

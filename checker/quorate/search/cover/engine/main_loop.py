@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from quorate.codegen.native.primitives import Words, copy_into
 from quorate.codegen.native.tables import add_bit, clear_words, intersect
 from quorate.search.cover.engine.antichains import Antichain, AntichainStore, KeyOrbit, StoredState
+from quorate.search.cover.engine.dead_messages import MessageLiveness
 from quorate.search.cover.engine.findings import STEP_FAILS, FindingLog
 from quorate.search.cover.engine.model_code import FIRST_SITE
 from quorate.search.cover.engine.moves import ActorMove, MoveFinder
@@ -21,7 +22,9 @@ class CoverEngine:
     parts: StateParts
     moves: MoveFinder
     store: AntichainStore
+    liveness: MessageLiveness
     log: FindingLog
+    has_maskable: bool
     successor: CoverState
     candidate: CoverState
     initial: list[StoredState] = field(default_factory=list)
@@ -39,7 +42,7 @@ class CoverEngine:
             if self.position < len(self.queue):
                 self.position += 1
                 self.expand(self.queue[self.position - 1])
-            elif self.round == 0:
+            elif self.round == 0 or self.learn():
                 self.start_round()
             else:
                 # Only a round that masked no live message has covered every reachable state.
@@ -85,6 +88,7 @@ class CoverEngine:
         self.generated += 1
         if move is not None and source.expanded_in == 0:
             self.log.check_step(source, move, self.successor.key)
+            self.link_views(source, move)
         candidate = self.canonical_successor(orbit)
         if self.store.covers(antichain, candidate):
             return
@@ -97,6 +101,18 @@ class CoverEngine:
         self.queue.append(stored)
         self.stored += 1
         self.depth += stored.depth > self.depth
+
+    def learn(self) -> bool:
+        """Return True if the round has masked a message that is live."""
+        if not self.has_maskable:
+            return False
+        self.liveness.learn()
+        if self.update_live_messages():
+            return True
+        if not self.liveness.first_firings:
+            return False
+        self.liveness.learn_first_firings()
+        return self.update_live_messages()
 
     # -- the details of these steps
 
@@ -115,6 +131,26 @@ class CoverEngine:
     def open(self, antichain: Antichain, source: StoredState, move: ActorMove | None) -> None:
         antichain.changed_in = self.round
         antichain.is_pruned = self.log.is_pruned(source, move, self.successor.key)
+        self.liveness.update(antichain)
+
+    def link_views(self, source: StoredState, move: ActorMove) -> None:
+        """Record how a move changes what the other actors see. `MoveFinder` does so for its own actor."""
+        assert source.antichain is not None
+        for view in source.antichain.views:
+            changed = 0
+            for word in range(self.parts.code.words):
+                changed |= (self.successor.key[word] ^ source.state.key[word]) & view.actor.view[word]
+            if changed and self.has_maskable and view.actor is not move.effect.view.actor:
+                self.parts.link(view, self.parts.view(view.actor, self.successor.key))
+
+    def update_live_messages(self) -> bool:
+        has_grown = False
+        for antichain in self.store.antichains:
+            if antichain.states and self.liveness.update(antichain):
+                antichain.changed_in = self.round + 1
+                self.store.summarize_again(antichain)
+                has_grown = True
+        return has_grown
 
     # -- states of the model
 
