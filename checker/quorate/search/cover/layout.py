@@ -6,12 +6,13 @@ import functools
 import operator
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
+from itertools import takewhile
 from typing import Any
 
 from quorate.codegen.native.primitives import Words, set_bits
 from quorate.codegen.packing.buffers import join_words, split_words
-from quorate.codegen.packing.codec import decode_at, encode
-from quorate.codegen.packing.layout import WORD, cell_layout, field_offset, occupied_bits, state_layout
+from quorate.codegen.packing.codec import decode, encode
+from quorate.codegen.packing.layout import WORD, cell_layout, field_offset, occupied_bits, slot_type, state_layout
 from quorate.language.types import BoolType, NodeType, Type
 from quorate.search.cover.accesses import StateCell, cells_of
 from quorate.search.cover.engine.antichains import AntichainStore
@@ -169,17 +170,16 @@ class CoverLayout:
             bits = packed >> self._full.offsets[name] & (1 << occupied_bits(kind)) - 1
             if kind is self.system.variables[index][1]:
                 local |= bits << self.local.offsets[name]
-            if index in networks and kind.has_bits:
-                codes += [self._code_of_rank(index, rank) for rank in set_bits(bits)]
-            elif index in networks:
-                codes += [self.message_code(index, message) for message in decode_at(kind, bits, 0)]
+            if index in networks:
+                codes += [self._code_of(index, element) for element in _elements(kind, bits)]
         return local & self._kept_bits, list(filter(None, codes))
 
-    def _code_of_rank(self, network: int, rank: int) -> int:
-        if (network, rank) not in self._codes:
-            [union] = self.plan.system.variables[network][1].parts
-            self._codes[network, rank] = self.message_code(network, union.unrank(rank))
-        return self._codes[network, rank]
+    def _code_of(self, network: int, element: int) -> int:
+        if (network, element) not in self._codes:
+            kind: Any = self.plan.system.variables[network][1]
+            message = kind.element.unrank(element) if kind.has_bits else decode(slot_type(kind), element)
+            self._codes[network, element] = self.message_code(network, message)
+        return self._codes[network, element]
 
     def message_code(self, network: int, message: Any) -> int:
         """Return the code of a message in a default network, or 0 if its type stays in the key."""
@@ -188,6 +188,15 @@ class CoverLayout:
         if cell not in self.plan.channels:
             return 0
         return encode(message._type, message) << CHANNEL_BITS | self.plan.channels.index(cell) + 1
+
+
+def _elements(kind: Type, bits: int) -> Iterable[int]:
+    """Return the ranks in a packed bitset, or the contents of the slots of a set with a capacity."""
+    if kind.has_bits:
+        return set_bits(bits)
+    slots = cell_layout(kind)
+    mask = (1 << occupied_bits(slots.kind)) - 1
+    return takewhile(bool, (bits >> slots.offset(index) & mask for index in range(slots.count)))
 
 
 def _zeros(count: int) -> Words:
