@@ -30,7 +30,7 @@ MODELS: dict[str, tuple[str, dict[str, str]]] = {
 
 def measure(path: Path, strategy: str, max_time: str) -> list[str]:
     options = ["-p", "fixed=true", "--strategy", strategy, "--threads", "1", "--no-z3", "--max-time", max_time]
-    run = command("check", str(path), *options, cache=path.parent / "cache", every_state=False)
+    run = command(str(path), *options, cache=path.parent / "cache", every_state=False)
     stored = f"{run.report['symmetry']['kept']:,}"
     if run.report["verdict"] == "inconclusive":
         return [f"over {stored}", "stopped"]

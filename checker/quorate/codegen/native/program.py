@@ -95,11 +95,8 @@ class NativeProgram:
             return self._callback(value)
         if id(value) not in copies:
             stored: Any = NativeList(Words(value), len(value), len(value)) if type(value) is list else value
-            parts = (
-                stored
-                if isinstance(stored, Words)
-                else [getattr(stored, name) for name in annotations_of(type(stored))]
-            )
+            kind: Any = type(stored)
+            parts = stored if kind is Words else [getattr(stored, name) for name in annotations_of(kind)]
             address = self._allocate(len(parts))
             copies[id(value)] = value, address
             (WORD * len(parts)).from_address(address)[:] = [self.word_of(part, copies) for part in parts]

@@ -13,6 +13,7 @@ from quorate.codegen.native.primitives import Words, set_bits
 from quorate.codegen.packing.buffers import join_words, split_words
 from quorate.codegen.packing.codec import decode, encode
 from quorate.codegen.packing.layout import WORD, cell_layout, field_offset, occupied_bits, slot_type, state_layout
+from quorate.compiler import ir
 from quorate.language.types import BoolType, NodeType, Type
 from quorate.search.cover.accesses import StateCell, cells_of
 from quorate.search.cover.engine.antichains import AntichainStore
@@ -45,7 +46,7 @@ class CoverLayout:
         self.system = replace(plan.system, variables=tuple(variables), temporal=())
         self.local = state_layout(self.system.variables)
         self._full = state_layout(plan.system.variables)
-        kinds = dict.fromkeys(actor and actor.type for actor in plan.actors or [None])
+        kinds = dict.fromkeys(map(_type_of, plan.actors or [None]))
         self.actors: list[ActorName] = [
             (kind, rank) for kind in kinds for rank in range(1 if kind is None else kind.cardinality)
         ]
@@ -55,7 +56,7 @@ class CoverLayout:
     @property
     def shapes(self) -> StepShapes:
         channels = {cell: self.plan.cells[cell] for cell in self.plan.channels}
-        actors = tuple((actor, self.actors.index((actor and actor.type, 0))) for actor in self.plan.actors)
+        actors = tuple((actor, self.actors.index((_type_of(actor), 0))) for actor in self.plan.actors)
         return StepShapes(channels, actors, self.swaps)
 
     # -- masks
@@ -85,7 +86,7 @@ class CoverLayout:
         kind, rank = self.actors[number]
         view = 0
         for actor, accesses in zip(plan.actors, plan.accesses, strict=True):
-            if (actor and actor.type) == kind:
+            if _type_of(actor) == kind:
                 local = [access for access in accesses if access.cell not in plan.channels]
                 view |= self._mask((access.cell for access in local if is_at_actor(access, actor)), rank)
                 view |= self._mask(access.cell for access in local if not is_at_actor(access, actor))
@@ -188,6 +189,10 @@ class CoverLayout:
         if cell not in self.plan.channels:
             return 0
         return encode(message._type, message) << CHANNEL_BITS | self.plan.channels.index(cell) + 1
+
+
+def _type_of(actor: ir.Expr | None) -> Type | None:
+    return None if actor is None else actor.type
 
 
 def _elements(kind: Type, bits: int) -> Iterable[int]:

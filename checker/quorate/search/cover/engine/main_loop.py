@@ -11,7 +11,7 @@ from quorate.search.cover.engine.dead_messages import MessageLiveness
 from quorate.search.cover.engine.findings import STEP_FAILS, FindingLog
 from quorate.search.cover.engine.model_code import FIRST_SITE
 from quorate.search.cover.engine.moves import ActorMove, MoveFinder
-from quorate.search.cover.engine.parts import CoverState, StateParts
+from quorate.search.cover.engine.parts import CoverState, KeyView, StateParts
 from quorate.search.cover.engine.saturation import saturate
 
 
@@ -60,12 +60,9 @@ class CoverEngine:
     def expand(self, source: StoredState) -> None:
         assert source.antichain is not None
         for view in source.antichain.views:
-            if source.is_covered:
-                return
-            for move in self.moves.closure(view, source.state).sends:
-                # Saturation has taken the other sends. The successor often covers its source, so these come first.
-                if not source.is_covered and move.effect.sends_beyond(source.state.messages):
-                    self.offer(source, move)
+            if not source.is_covered:
+                # Such a successor often covers its source, so these come first.
+                self.offer_sends(source, view)
         for view in source.antichain.views:
             if source.is_covered:
                 return
@@ -75,6 +72,12 @@ class CoverEngine:
                 else:
                     self.offer(source, move)
         source.expanded_in = self.round
+
+    def offer_sends(self, source: StoredState, view: KeyView) -> None:
+        """Offer the moves that only send, but that saturation could not take."""
+        for move in self.moves.closure(view, source.state).sends:
+            if not source.is_covered and move.effect.sends_beyond(source.state.messages):
+                self.offer(source, move)
 
     def offer(self, source: StoredState, move: ActorMove | None) -> None:
         """Store the successor of a state, unless a stored state covers it."""
