@@ -19,7 +19,7 @@ def covering_lines(covering: Covering, *, has_trace: bool) -> list[str]:
         f"Covering does not reduce {join_names(group)}: {kept.reason(len(group))}" for kept, group in names.items()
     ]
     lines += [
-        f"Delete the capacity= of {name}: it is not needed, and covering stores fewer states without it"
+        f"Delete the capacity= of {name}: it is not needed, and covering may store fewer states without it"
         for name in covering.needless_capacities
     ]
     return lines

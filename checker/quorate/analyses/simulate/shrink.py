@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -36,12 +36,21 @@ class WalkFailure:
 
 
 def shrink_failure(
-    model: Model, kernel: Kernel, safety: Sequence[Property], failure: WalkFailure, *, deadlock: bool
+    model: Model,
+    kernel: Kernel,
+    safety: Sequence[Property],
+    failure: WalkFailure,
+    *,
+    deadlock: bool,
+    is_over: Callable[[], bool] = lambda: False,
 ) -> WalkFailure:
-    """Shorten a counterexample found by a random walk, if possible. `safety` lists the compiled safety properties."""
-    failure = _shrink_by_shortcuts(kernel, failure, deadlock)
+    """Shorten a counterexample found by a random walk, if possible. `safety` lists the compiled safety properties.
+    Once `is_over` returns True, no further shortcut is sought."""
+    failure = _shrink_by_shortcuts(kernel, failure, deadlock, is_over)
     shorter = remove_needless_steps(model, kernel, safety, failure)
-    return _shrink_by_shortcuts(kernel, shorter, deadlock) if len(shorter.path) < len(failure.path) else failure
+    return (
+        _shrink_by_shortcuts(kernel, shorter, deadlock, is_over) if len(shorter.path) < len(failure.path) else failure
+    )
 
 
 def remove_needless_steps(
@@ -53,7 +62,9 @@ def remove_needless_steps(
     return _StepRemover(model, kernel, safety, failure).shrink()
 
 
-def _shrink_by_shortcuts(kernel: Kernel, failure: WalkFailure, deadlock: bool) -> WalkFailure:
+def _shrink_by_shortcuts(
+    kernel: Kernel, failure: WalkFailure, deadlock: bool, is_over: Callable[[], bool]
+) -> WalkFailure:
     """Shorten a counterexample with repeated bounded breadth-first searches. Each search finds a violation or a
     shortcut to a later state of the path. The next search starts from that state."""
     prefix: list[PackedState] = []
@@ -61,10 +72,15 @@ def _shrink_by_shortcuts(kernel: Kernel, failure: WalkFailure, deadlock: bool) -
     while True:
         max_states = MAX_SHORTCUT_STATES if kernel.fallback is None else MAX_INTERPRETED_SHORTCUT_STATES
         limits = Limits(max_states=max_states, max_depth=len(rest) + 1)
-        options = SearchOptions(limits, deadlock=deadlock, threads=1)
+        options = SearchOptions(limits, is_over, deadlock=deadlock, threads=1)
         with closing(BreadthFirstSearch(kernel, [rest[0]], [], options)) as search:
-            with suppress(StopAtLimit):
+            try:
                 search.run()
+            except StopAtLimit:
+                pass
+            except KeyboardInterrupt:
+                if not is_over():
+                    raise
             if search.stats.violations:
                 violation = search.stats.violations[0]
                 return WalkFailure((*prefix, *search.path_to(violation.state)), violation)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import operator
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import takewhile
 from typing import Any
@@ -29,6 +29,22 @@ from quorate.search.cover.steps_codegen import StepShapes
 
 ActorName = tuple[Type | None, int]
 """The type and the rank of an actor."""
+
+
+class TooManyMessagesError(Exception):
+    """The messages no longer fit the bitsets of an engine."""
+
+
+class TooManyValuesError(Exception):
+    """The tallies of one actor have too many values to be stored as a set."""
+
+
+def _on_message_overflow() -> None:
+    raise TooManyMessagesError
+
+
+def _on_large_closure() -> None:
+    raise TooManyValuesError
 
 
 class CoverLayout:
@@ -121,7 +137,7 @@ class CoverLayout:
 
     # -- the engine
 
-    def new_engine(self, code: ModelCode, message_room: int, on_message_overflow: Callable[[], None]) -> CoverEngine:
+    def new_engine(self, code: ModelCode, message_room: int) -> CoverEngine:
         """Return an engine without states, to be copied into a native program."""
         plan = self.plan
         words = self.local.words
@@ -144,8 +160,9 @@ class CoverLayout:
                 limit = limits.setdefault(cell.variable, NetworkLimit(_zeros(message_room), capacity))
                 channel_masks[-1].append(limit.messages)
         key_mask = self._words(self._kept_bits & ~self._mask(plan.tallies))
-        parts = StateParts(code, actors, key_mask, _zeros(words + 1), channel_masks, message_room, on_message_overflow)
-        moves = MoveFinder(parts, [0] * len(plan.actors), [0] * len(self.system.sites), _zeros(message_room + 2))
+        parts = StateParts(code, actors, key_mask, _zeros(words + 1), channel_masks, message_room, _on_message_overflow)
+        counters = [0] * len(plan.actors), [0] * len(self.system.sites)
+        moves = MoveFinder(parts, *counters, _zeros(message_room + 2), _on_large_closure)
         group = SymmetryGroup(parts, members, _zeros(words * len(members)))
         store = AntichainStore(parts, group, always_live, _zeros(words), new_state(), new_state())
         liveness = MessageLiveness(parts, moves, maskable)

@@ -30,7 +30,6 @@ class FindingReplayer:
         self.kernel = kernel
         self.search = search
         self._messages = search.engine.parts.messages
-        self._values = search.engine.parts.values
 
     def replay(self, finding: CoverFinding) -> tuple[list[PackedState], Violation]:
         """Return the states up to a finding, and what happens there. If a network overflows on the way, return that."""
@@ -84,14 +83,16 @@ class FindingReplayer:
         words = self.search.layout.local.words
         local, codes = self.search.abstract(packed)
         actor = step.view.actor
-        for mask, bits in (actor.view, step.view.bits), (actor.tally_mask, self._values[step.value].bits):
+        for mask, bits in (actor.view, step.view.bits), (actor.tally_mask, step.value.bits):
             local = local & ~join_words(mask[:words]) | join_words(bits[:words])
         for change in step.messages[1:]:
             (codes.discard if change & DISCARD else codes.add)(self._messages[change & ~DISCARD].code)
         return local, codes
 
     def _site_of_send(self, action: int) -> int:
-        return next(node.site for node in walk_ir(self.kernel.system.actions[action]) if isinstance(node, ir.Update))
+        networks = {cell.variable for cell in self.search.layout.plan.channels}
+        updates = (node for node in walk_ir(self.kernel.system.actions[action]) if isinstance(node, ir.Update))
+        return next(node.site for node in updates if node.target.variable in networks)
 
 
 def _mismatch(detail: str) -> InternalError:

@@ -18,7 +18,7 @@ from quorate.language.types import NodeType
 from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.engine.model_code import FUNCTION_NAMES, ModelCode
 from quorate.search.cover.engine.paths import path_to_finding
-from quorate.search.cover.layout import CoverLayout
+from quorate.search.cover.layout import CoverLayout, TooManyMessagesError, TooManyValuesError
 from quorate.search.cover.plan import CoverPlan
 from quorate.search.cover.steps_codegen import emit_model_code
 
@@ -31,10 +31,8 @@ WORK_BEFORE_OPTIMIZING = 500_000
 """The engine is optimized early, since the cache then has it for every model."""
 CALLS_PER_SAVED_SECOND = 10_000_000
 """The approximate number of calls in which optimizing a model's code saves a second."""
-
-
-class _TooManyMessagesError(Exception):
-    pass
+POLL_SECONDS = 0.01
+MAX_WORK_PER_POLL = 1 << 13
 
 
 class CoveringSearch:
@@ -66,14 +64,11 @@ class CoveringSearch:
         self._start(FIRST_MESSAGE_ROOM)
 
     def _start(self, message_room: int) -> None:
-        def on_message_overflow() -> None:
-            raise _TooManyMessagesError
-
         functions: list[Any] = [self._code.address(name) for name in FUNCTION_NAMES]
-        code = ModelCode(self.layout.local.words, len(self.layout.swaps), self._poll, *functions)
+        code = ModelCode(self.layout.local.words, len(self.layout.swaps), _PollPacer(self._poll), *functions)
         self.program = NativeProgram(ENTRY_POINTS, self._cache_dir)
         room = min(message_room, self._max_room)
-        self.engine = self.program.copy(self.layout.new_engine(code, room, on_message_overflow))
+        self.engine = self.program.copy(self.layout.new_engine(code, room))
         self.program.on_growth = self._on_growth
 
     def run(self, max_stored: int) -> bool:
@@ -84,10 +79,16 @@ class CoveringSearch:
                     self._poll()
                     self.engine.add_initial(*self._arguments(state))
                 return self.engine.run(max_stored)
-            except _TooManyMessagesError:
-                outgrown = self.program
-                self._start(2 * self.engine.parts.message_room)
-                outgrown.close()
+            except TooManyMessagesError:
+                self._restart(2 * self.engine.parts.message_room)
+            except TooManyValuesError:
+                self.layout.plan.tallies.clear()
+                self._restart(self.engine.parts.message_room)
+
+    def _restart(self, message_room: int) -> None:
+        outgrown = self.program
+        self._start(message_room)
+        outgrown.close()
 
     def optimize_if_due(self, time_left: float | None) -> float:
         """Optimize the engine or the model's code, once that would have paid off. Return the seconds that this took.
@@ -111,7 +112,7 @@ class CoveringSearch:
         """Return True if a stored state covers a packed state of the model."""
         try:
             return self.engine.covers(*self._arguments(state))
-        except _TooManyMessagesError:
+        except TooManyMessagesError:
             return False
 
     def abstract(self, state: Sequence[int]) -> tuple[int, set[int]]:
@@ -126,6 +127,22 @@ class CoveringSearch:
 
     def close(self) -> None:
         self.program.close()
+
+
+class _PollPacer:
+    """A callback that polls, and returns the work until its next call. What a unit costs depends on the model."""
+
+    def __init__(self, poll: Callable[[], None]) -> None:
+        self.poll = poll
+        self.work = 1
+        self.last = time.perf_counter()
+
+    def __call__(self) -> int:
+        is_early = time.perf_counter() - self.last < POLL_SECONDS
+        self.work = min(2 * self.work, MAX_WORK_PER_POLL) if is_early else 1 + self.work // 8
+        self.poll()
+        self.last = time.perf_counter()
+        return self.work
 
 
 def _pointer_to(words: Sequence[int]) -> Any:

@@ -13,6 +13,7 @@ from quorate.extension_table import BACK_ENDS
 from quorate.host import shell
 from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.properties.base import Property
+from quorate.language.transform.generated_steps import UNCAUGHT
 from quorate.language.types import version_types
 from quorate.search.options import SearchOptions
 
@@ -49,6 +50,12 @@ def validate_cover_model(build: ModelBuild, selected: Sequence[Property]) -> Non
     if (fallback := build.fallback(selected)) is not None:
         detail = "" if fallback.note is None else f": {fallback.note.message}"
         raise UsageError(f"--strategy cover needs compiled code{detail}", hint=f"rewrite that code, or {USE_EXACT}")
+    # The warnings about these two need the states and the condition coverage of the exact search.
+    if (late := build.model._meta.late_bound) is not None:
+        raise refusal("late=", late.span)
+    for site in build.system(selected).sites:
+        if site.kind.startswith(UNCAUGHT):
+            raise refusal("a transaction that may end in an uncaught error", site.span)
 
 
 def refusal(subject: str, span: Span | None) -> UsageError:

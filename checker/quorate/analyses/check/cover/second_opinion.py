@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing, suppress
+from dataclasses import replace
 from typing import NoReturn
 
 from quorate.analyses.simulate.walks import WalkBlock, Walker
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.search.bfs import BreadthFirstSearch, Violation
 from quorate.search.cover.search import CoveringSearch
-from quorate.search.limits import Limits, StopAtLimit
+from quorate.search.limits import StopAtLimit
 from quorate.search.options import SearchOptions
 
 SEED = 1
@@ -45,9 +46,10 @@ class CoverAuditor:
     def confirm_exact_search(self) -> int:
         space = self.space
         max_states = min(MAX_AUDITED_STATES, MAX_AUDITED_WORDS // space.kernel.layout.words)
-        limits = Limits(max_states, max_memory=space.limits.max_memory)
+        limits = replace(space.limits, max_states=max_states)
         options = SearchOptions(limits, space.interrupted, keep_going=True, threads=space.threads)
         with closing(BreadthFirstSearch(space.kernel, space.initial, space.dropped, options)) as exact:
+            exact.start_time = space.start_time
             with suppress(StopAtLimit):
                 exact.run()
             stats = exact.stats

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
-from contextlib import closing, suppress
+from contextlib import closing
 
 from quorate.analyses.check.cover.refusals import refusal
 from quorate.analyses.simulate.shrink import MAX_SHORTCUT_STATES, WalkFailure, remove_needless_steps, shrink_failure
 from quorate.compiler.check_declarations import declaration_span
+from quorate.host.deadline import Deadline
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch, Violation
@@ -15,7 +17,7 @@ from quorate.search.cover.engine.findings import IN_STATE, IN_STEP, IN_STUTTERIN
 from quorate.search.cover.engine.model_code import FALSE, FIRST_SITE, TRUE
 from quorate.search.cover.replay import FindingReplayer, PackedState
 from quorate.search.cover.search import CoveringSearch
-from quorate.search.limits import Limits, StopAtLimit
+from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.options import SearchOptions
 
 GRACE_STATES = 100_000
@@ -41,7 +43,14 @@ class CoverTraces:
         self._last_state: int | None = None
 
     def _failures(self) -> list[CoverFinding]:
-        return [finding for finding in self.cover.engine.log.findings if finding.value != TRUE]
+        failures = [finding for finding in self.cover.engine.log.findings if finding.value != TRUE]
+        # Like the exact search, ignore the errors of an invariant that is known to be violated.
+        violated = {f.number for f in failures if f.kind == IN_STATE and f.value == FALSE}
+        return [f for f in failures if f.kind != IN_STATE or f.value == FALSE or f.number not in violated]
+
+    def _is_over(self) -> bool:
+        space = self.space
+        return Deadline(space.limits.time_left(time.perf_counter() - space.start_time), space.interrupted).is_over()
 
     def _is_undecided(self, finding: CoverFinding) -> bool:
         """Return True if the exact search may never meet a finding. It stops evaluating a goal once that is reached,
@@ -107,10 +116,10 @@ class CoverTraces:
     def _shallow_findings(self, max_depth: int | None) -> list[WalkFailure]:
         """Return what a small exact search finds. Its paths are shortest."""
         space = self.space
-        options = SearchOptions(Limits(MAX_SHORTCUT_STATES, max_depth), keep_going=self._wants_its_own, threads=1)
+        limits = Limits(MAX_SHORTCUT_STATES, max_depth, max_memory=space.limits.max_memory)
+        options = SearchOptions(limits, self._is_over, keep_going=self._wants_its_own, threads=1)
         with closing(BreadthFirstSearch(space.kernel, space.initial, space.dropped, options)) as exact:
-            with suppress(StopAtLimit):
-                exact.run()
+            run_until_stopped(exact.run)
             reached = [Violation("reachable", state, number) for number, state in exact.stats.witnesses.items()]
             return [WalkFailure(exact.path_to(item.state), item) for item in (*exact.stats.violations, *reached)]
 
@@ -118,9 +127,9 @@ class CoverTraces:
         kernel = self.space.kernel
         self.is_shortest = False
         failure = remove_needless_steps(self.model, kernel, self.selected, failure)
-        if failure.violation.kind == "reachable" or self.space.interrupted():
+        if failure.violation.kind == "reachable":
             return failure
-        shorter = shrink_failure(self.model, kernel, self.selected, failure, deadlock=False)
+        shorter = shrink_failure(self.model, kernel, self.selected, failure, deadlock=False, is_over=self._is_over)
         return shorter if _identity(shorter.violation) == _identity(failure.violation) else failure
 
     def _record(self, failure: WalkFailure) -> None:

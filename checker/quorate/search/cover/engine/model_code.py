@@ -20,8 +20,6 @@ TAKEN, PRUNED, FAILED = range(3)
 # The values of a condition. A runtime error is FIRST_SITE plus its site.
 FALSE, TRUE, FIRST_SITE = range(3)
 
-WORK_PER_POLL = 1 << 14
-
 
 @dataclass
 class ModelCode:
@@ -32,12 +30,12 @@ class ModelCode:
     * `may_receive(actor, message)` is false if there is no such step in any state.
     * `evaluate(number, old, new)` evaluates a property or a constraint.
     * `transpose_state(state, swap)` and `transpose_message(message, swap)` swap two adjacent nodes.
-    * `poll()` enforces the limits.
+    * `poll()` enforces the limits, and returns the work until its next call.
     """
 
     words: int
     swaps: int
-    poll: Callable[[], None]
+    poll: Callable[[], int]
     run_steps: Callable[[Words, int, int, Words, int], int]
     may_receive: Callable[[int, int], bool]
     evaluate: Callable[[int, Words, Words], int]
@@ -63,8 +61,7 @@ class ModelCode:
     def spend(self, work: int) -> None:
         self.work += work
         if self.work >= self.next_poll:
-            self.next_poll = self.work + WORK_PER_POLL
-            self.poll()
+            self.next_poll = self.work + self.poll()
 
 
 FUNCTION_NAMES = ("run_steps", "may_receive", "evaluate", "transpose_state", "transpose_message")

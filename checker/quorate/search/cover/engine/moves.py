@@ -6,6 +6,7 @@ triple. A *quiet* step changes only tallies. The other steps with the same effec
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, copy_of, new_words, set_bits, words_from, words_of
@@ -22,6 +23,9 @@ from quorate.search.cover.engine.model_code import (
     TAKEN,
 )
 from quorate.search.cover.engine.parts import CoverState, KeyView, StateParts, TallySet
+
+MAX_CLOSURE_VALUES = 1 << 17
+"""A closure is built before any of its states is checked, so a huge one would hide even a shallow violation."""
 
 
 @dataclass
@@ -100,6 +104,7 @@ class MoveFinder:
     fired: list[int]
     pruned: list[int]
     question: Words
+    on_large_closure: Callable[[], None]
     local_states: list[LocalState] = field(default_factory=list)
     local_table: WordTable[LocalState] = field(default_factory=WordTable)
     effect_table: WordTable[StepEffect] = field(default_factory=WordTable)
@@ -161,6 +166,8 @@ class MoveFinder:
         if value.mark != self.mark:
             value.mark = self.mark
             self.reached.append(number)
+            if len(self.reached) > MAX_CLOSURE_VALUES:
+                self.on_large_closure()
 
     def local_state(self, view: KeyView, value: int) -> LocalState:
         item = self.local_table.item_of_pair(view.number, value)

@@ -11,7 +11,7 @@ from quorate.search.cover.engine.findings import OVERFLOW, CoverFinding
 from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.engine.model_code import DISCARD
 from quorate.search.cover.engine.moves import ActorMove, LocalStep
-from quorate.search.cover.engine.parts import KeyView
+from quorate.search.cover.engine.parts import KeyView, TallyValue
 from quorate.search.cover.engine.saturation import StateChange, saturate
 from quorate.search.cover.engine.symmetry import IDENTITY
 
@@ -23,7 +23,7 @@ class PathStep:
 
     action: int
     view: KeyView
-    value: int
+    value: TallyValue
     messages: list[int] = field(default_factory=list)
 
 
@@ -107,7 +107,7 @@ class CoverPath:
             self.prepend(edge, change.view)
 
     def prepend(self, edge: ValueEdge, view: KeyView) -> None:
-        step = PathStep(edge.step.action, view, edge.step.value)
+        step = PathStep(edge.step.action, view, self.engine.parts.values[edge.step.value])
         step.messages.append(edge.step.message)
         effect = edge.step.effect
         if effect is not None:
@@ -129,7 +129,8 @@ class CoverPath:
         self.values = images
         for step in self.steps:
             step.view = parts.view_image(step.view, swap)
-            step.value = parts.value_image(step.value, swap)
+            image = parts.value_image(step.value.number, swap)
+            step.value = parts.values[image]
             for index in range(len(step.messages)):
                 flag = step.messages[index] & DISCARD
                 step.messages[index] = parts.messages[step.messages[index] ^ flag].images[swap] | flag
