@@ -23,7 +23,7 @@ class SuggestedFairness:
     declaration with the actions that need it."""
 
     changes: tuple[tuple[str, tuple[str, ...]], ...]
-    verdict: Literal["holds", "holds within bounds", "inconclusive"]
+    verdict: Literal["holds", "holds within bounds"]
 
 
 class FailsUnderAnyFairness(Fieldless):

@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.data.errors import ParameterError
-from quorate.data.reasons.inconclusive import ScenarioUnfinished
+from quorate.data.reasons.inconclusive import ScenarioUnfinished, TemporalUndecided
 from quorate.data.reasons.symmetry import ScenarioMayNameNodes
 from quorate.data.reasons.trace_notes import ScenarioCanContinue
 from quorate.data.reasons.vacuous import ScenarioStepImpossible
@@ -161,7 +161,9 @@ class ScenarioRestriction:
             case Holds():
                 return HoldsWithinBounds(self._translate_cuts(()))
             case HoldsWithinBounds(cuts):
-                return HoldsWithinBounds(self._translate_cuts(cuts))
+                return replace(verdict, cuts=self._translate_cuts(cuts))
+            case Inconclusive(why=TemporalUndecided(run=Trace() as run) as why):
+                return Inconclusive(replace(why, run=replace(self.strip_trace(run), reasons=())))
             case Violated(trace):
                 return Violated(self.strip_trace(trace))
         return verdict

@@ -20,13 +20,23 @@ from quorate.data.reasons.inconclusive import OnlySimulated
 from quorate.data.reasons.size_advice import describe_size_advice
 from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace
-from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous, Violated
+from quorate.data.verdict import (
+    Holds,
+    HoldsWithinBounds,
+    Inconclusive,
+    Proved,
+    Vacuous,
+    Violated,
+    describe_stopping,
+    run_to_bound,
+    stopping_actions,
+)
 from quorate_reports.text.console import BOLD, DIM, TextPage
 from quorate_reports.text.proof_scope import write_limits
 from quorate_reports.text.properties import REACHABILITY_KINDS, group_properties, write_property_groups
 from quorate_reports.text.scope import format_statistics, reduction_lines, scope_lines
 from quorate_reports.text.step_labels import with_step_labels
-from quorate_reports.text.trace import write_trace_headline, write_violation
+from quorate_reports.text.trace import write_trace, write_trace_headline, write_violation
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import (
     VERDICT_MARKS,
@@ -236,6 +246,8 @@ def _success_headline(result: CheckResult) -> str:
     passed = holding or applicable
     vacuous = sum(prop.cannot_fail is not None for prop in passed)
     caveat = "" if not vacuous else ", but cannot fail" if len(passed) == 1 else f", {vacuous} of them vacuously"
+    if stopping := stopping_actions(result.verdict):
+        caveat += f", if {printable(describe_stopping(stopping))}"
     return f"{_format_passed_properties(passed)} {scope}{caveat}"
 
 
@@ -280,6 +292,10 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
         page.blank()
     for line in lines:
         page.line(line, indent=2, hang=2)
+    if (run := run_to_bound(result.verdict)) is not None:
+        page.blank()
+        page.line(f"A run that reaches a bound while {printable(str(run.property))} is pending", hang=2)
+        write_trace(page, run)
     if result.advice is not None:
         page.blank()
         for line in describe_size_advice(result.advice).split("\n"):

@@ -8,7 +8,7 @@ from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
 from quorate.data.proof_scope import ProofScope
 from quorate.data.results import CheckResult, ReducedSearch
-from quorate.data.verdict import Cut
+from quorate.data.verdict import Cut, stopping_actions
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.covering import covering_lines
 from quorate_reports.text.proof_scope import format_full_scope
@@ -44,6 +44,7 @@ def scope_lines(result: CheckResult, width: int) -> list[str]:
         return list(filter(None, [_format_bounds_line(result, width)]))
     is_vacuous = any(prop.cannot_fail and prop.cannot_fail.cause == "types" for prop in result.properties)
     is_reduced = result.symmetry is not None and result.symmetry.nodes
+    stopping = stopping_actions(*(prop.verdict for prop in result.properties))
     lines = [
         "Cannot fail: vacuous, since every type-correct state satisfies it" if is_vacuous else "",
         _format_proof_line(result),
@@ -52,6 +53,7 @@ def scope_lines(result: CheckResult, width: int) -> list[str]:
         *(format_symmetry_breaks(result.symmetry) if result.symmetry else ()),
         *(format_full_graph_uses(result.symmetry) if result.symmetry else ()),
         _format_bounds_line(result, width),
+        f"Not checked: liveness under endless repetition of {printable(join_names(stopping))}" if stopping else "",
     ]
     return [line for line in lines if line]
 

@@ -172,7 +172,8 @@ class _ClaimComparison:
 
     def compare(self, old: SuiteClaim, new: SuiteClaim) -> Iterator[LostClaim]:
         name = old.subject.name
-        if old.evidence is EvidenceKind.VIOLATED:
+        is_now_decided = old.evidence is EvidenceKind.INCONCLUSIVE and new.evidence is EvidenceKind.SEARCHED
+        if old.evidence is EvidenceKind.VIOLATED or is_now_decided:
             return
         if new.evidence is not old.evidence:
             yield LostClaim(self.check, "weaker", name, f"was {old.evidence}, and is now {new.evidence}")

@@ -101,7 +101,7 @@ class ClaimScope:
     possible_failures: tuple[str, ...] = ()
     """The kinds of step failure that a proof assumes not to happen."""
     assumptions: tuple[str, ...] = ()
-    """The assumptions that the suite states in words."""
+    """The assumptions that the suite states in words, and the actions that must stop at their bounds."""
     limits: tuple[ScopeLimit, ...] = field(default=(), compare=False)
     """The constants, sizes and ranges that stayed fixed. A baseline does not store them."""
 

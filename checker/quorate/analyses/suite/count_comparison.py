@@ -79,7 +79,7 @@ def _diff_verdict(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
     def describe(counts: BaselineCounts) -> str:
         return f"{counts.verdict} ({counts.property})" if counts.property else counts.verdict
 
-    if (old.verdict, old.property) != (new.verdict, new.property):
+    if not new.allows_verdict(old.verdict) or old.property != new.property:
         yield f"the verdict changed from {describe(old)} to {describe(new)}"
     elif old.steps != new.steps:
         yield f"the counterexample has {pluralize(new.steps or 0, 'step')} instead of {old.steps or 0}"
@@ -92,6 +92,8 @@ def _diff_properties(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
             yield f"property {name} is new: {after}"
         elif after is None:
             yield f"property {name} was removed"
+        elif before == "inconclusive" and name in new.conditional:
+            continue
         elif before != after and name not in (old.property, new.property):
             yield f"property {name} changed from {before} to {after}"
 

@@ -14,7 +14,7 @@ from quorate.data.errors import Exit, Span, did_you_mean
 from quorate.data.proof_results import ProofResult
 from quorate.data.results import CheckResult, Covered, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace, violation_name
-from quorate.data.verdict import Inconclusive, Vacuous, Verdict, Violated, exit_code
+from quorate.data.verdict import Inconclusive, Vacuous, Verdict, Violated, exit_code, stopping_actions
 from quorate.language.properties.base import violates
 
 VIOLATION_CODES = (Exit.MODEL_FAULT, Exit.ASSERTION, Exit.SAFETY, Exit.DEADLOCK, Exit.LIVENESS)
@@ -49,6 +49,13 @@ class BaselineCounts:
     """The names that reports use for the steps of database transactions. They are not stored."""
     corrections: tuple[str, ...] = ()
     """The corrected results that concerned the model in the version of Quorate that ran the check."""
+    conditional: tuple[str, ...] = field(default=(), compare=False)
+    """The properties that hold only if actions stop at their bounds. They are not stored."""
+
+    def allows_verdict(self, name: str) -> bool:
+        """Return True for the verdict, and for the one that versions up to 1.4 gave in its place."""
+        was_inconclusive = bool(self.conditional) and self.verdict != Violated.name
+        return name == self.verdict or (was_inconclusive and name == Inconclusive.name)
 
 
 @dataclass(frozen=True)
@@ -226,6 +233,7 @@ def baseline_counts(result: CheckResult) -> BaselineCounts:
         properties={item.name: item.verdict.name for item in result.properties},
         coverage=coverage_warnings(result.coverage),
         labels=action_labels(result),
+        conditional=tuple(item.name for item in result.properties if stopping_actions(item.verdict)),
         is_reduced=bool(result.reductions),
         stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL_KINDS),
     )
@@ -262,7 +270,7 @@ def _unmet_expectations(
     if check.verdict is None:
         if exit_code(result.verdict) != Exit.HOLDS:
             problems.append(summary)
-    elif check.verdict != name:
+    elif check.verdict != name and not (counts and counts.allows_verdict(check.verdict)):
         problems.append(f"{summary} (expected: {check.verdict})")
     if isinstance(result.verdict, Inconclusive | Vacuous) and problems:
         # The reason refers to the property only as "it", so name the property.

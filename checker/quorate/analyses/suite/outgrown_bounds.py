@@ -22,7 +22,7 @@ from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.results import CheckResult
 from quorate.data.trace import violation_name
-from quorate.data.verdict import HoldsWithinBounds, Inconclusive, Vacuous
+from quorate.data.verdict import HoldsWithinBounds, Inconclusive, Vacuous, describe_stopping, stopping_actions
 from quorate.host.deadline import Deadline
 from quorate.host.optional_step import OptionalStep
 from quorate.language.inspection.active_assumptions import satisfies_assumptions
@@ -113,7 +113,7 @@ class BoundAdviser:
         if self.bugs:
             return tuple(outcomes)
         self.notes += _summarize(outgrown)
-        advice = {id(check.outcome): (_describe(check),) for check in outgrown}
+        advice = {id(check.outcome): (_describe(check),) for check in outgrown if check.outcome.problems}
         return tuple(replace(item, problems=item.problems + advice.get(id(item), ())) for item in outcomes)
 
     def _should_stop(self) -> bool:
@@ -145,13 +145,14 @@ class BoundAdviser:
         elif outcome.is_unexpected_violation:
             search = replace(check.enlarged(raises), title="", limits=check.outcome.check.limits)
             self.bugs.append(replace(outcome, check=search, check_to_add=format_check(search)))
-        elif not outcome.problems:
+        elif not outcome.problems and _stopping(outcome).isdisjoint(_newly_stopping(check.outcome)):
             check.solve(raises, outcome)
             self._helpful.update(dict(raises))
         elif not outcome.has_run or _has_reached_limit(outcome):
             check.obstacle = UNFINISHED
         elif len(raises) < MAX_RAISES:
-            further = [(*raises, bound) for bound in _larger_bounds(outcome).items()]
+            larger = _larger_bounds(replace(outcome, lost=check.outcome.lost))
+            further = [(*raises, bound) for bound in larger.items()]
             check.untried += [other for other in further if dict(other) not in check.tried]
 
 
@@ -170,6 +171,17 @@ def _has_reached_limit(outcome: CheckOutcome) -> bool:
     return isinstance(verdict, Inconclusive) and verdict.cause != "other"
 
 
+def _stopping(outcome: CheckOutcome) -> set[tuple[str, str]]:
+    """Return each property with each action that it assumes to stop at its bound."""
+    return {(item.name, action) for item in outcome.properties for action in stopping_actions(item.verdict)}
+
+
+def _newly_stopping(outcome: CheckOutcome) -> set[tuple[str, str]]:
+    """Return the part of `_stopping` that the baseline did not assume."""
+    losses = {(loss.subject, loss.change.removeprefix("now assumes ")) for loss in outcome.lost}
+    return {(name, action) for name, action in _stopping(outcome) if (name, describe_stopping([action])) in losses}
+
+
 def _outgrown_checks(outcomes: Sequence[CheckOutcome]) -> Iterator[_OutgrownCheck]:
     for outcome in outcomes:
         if larger := _larger_bounds(outcome):
@@ -182,6 +194,7 @@ def _larger_bounds(outcome: CheckOutcome) -> dict[str, int]:
     if not isinstance(check, SearchCheck) or not isinstance(result, CheckResult) or not check.expects_to_hold:
         return {}
     is_open_at_bound = isinstance(result.verdict, Inconclusive) and result.verdict.cause == "other"
+    is_open_at_bound |= bool(_newly_stopping(outcome))
     if not result.cuts or not outcome.has_run or not (is_open_at_bound or isinstance(result.verdict, Vacuous)):
         return {}
     model = check.load_instance()

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Literal, TypeAlias, assert_never
 
+from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
 from quorate.data.property_kinds import PropertyKind
 
 if TYPE_CHECKING:
     from quorate.data.reasons.unproved import UnprovedReason
+    from quorate.data.trace import Trace
 
 LimitKind: TypeAlias = Literal["states", "depth", "time", "memory"]
 StopCause: TypeAlias = Literal["interrupted", "states", "depth", "time", "memory", "disk", "walks", "other"]
@@ -94,10 +96,21 @@ class BoundsHit:
 
 @dataclass(frozen=True)
 class TemporalUndecided:
-    """A temporal property of the given `kind` that is undecided because the search was incomplete (`why`)."""
+    """A temporal property of the given `kind` that is undecided because the search was incomplete (`why`).
+
+    `run` reaches a bound while the property is pending.
+    """
 
     why: InconclusiveReason
     kind: PropertyKind
+    run: Trace | None = field(default=None, compare=False, repr=False)
+
+
+@dataclass(frozen=True)
+class MayNotComeToRest:
+    """A cycle of `actions` in which a property may stay pending. The covering search cannot decide if it is fair."""
+
+    actions: tuple[str, ...]
 
 
 class FormulaTooLong(Fieldless):
@@ -151,6 +164,7 @@ StopReason: TypeAlias = (
     | EvaluationFailed
     | BoundsHit
     | TemporalUndecided
+    | MayNotComeToRest
     | FormulaTooLong
     | ScenarioUnfinished
     | FailsOutsideScenario
@@ -216,6 +230,10 @@ def describe_reason(reason: InconclusiveReason) -> str:
             return f"a bound was hit: {', '.join(conditions)}"
         case TemporalUndecided(BoundsHit((condition,))) if condition == SCENARIO_CONSTRAINT:
             return "the verdict depends on runs outside the --along scenario, which were not explored"
+        case TemporalUndecided(run=run) if run is not None:
+            return "no violation lies within the bounds, but a run reaches one while the property is pending"
+        case MayNotComeToRest(actions):
+            return f"covering decides only runs that come to rest, and {join_names(actions)} may repeat forever"
         case TemporalUndecided(inner, kind):
             return f"{describe_reason(inner)}; {_describe_undecided(kind)}"
         case FormulaTooLong():

@@ -96,8 +96,6 @@ def describe_note(note: TraceNote) -> str:
             fairness = " and ".join(
                 f"{change} on {join_names(names)}" if names else change for change, names in changes
             )
-            if verdict == "inconclusive":
-                return f"with {fairness} the check would be inconclusive, as executions leave the explored states"
             return f"with {fairness} it would hold{'' if verdict == 'holds' else ' within the bounds'}"
         case FailsUnderAnyFairness():
             return "no fairness assumption on the actions would rule out all such counterexamples"

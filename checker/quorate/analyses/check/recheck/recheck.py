@@ -17,7 +17,15 @@ from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.reasons.vacuous import NeverReached
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Recheck, fault_result
 from quorate.data.trace import Trace
-from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated, worst_verdict
+from quorate.data.verdict import (
+    Holds,
+    HoldsWithinBounds,
+    Inconclusive,
+    Vacuous,
+    Violated,
+    stopping_actions,
+    worst_verdict,
+)
 from quorate.execution.conditions import ConditionError
 from quorate.host.deadline import DeadlineExceeded
 from quorate.language.model import Model
@@ -181,7 +189,7 @@ class _RecheckRun:
             self.comparison.check(state)
             if self.warned:
                 self.comparison.has_other_steps(state)
-            if pruned is None and space.successors(state).is_pruned:
+            if pruned is None and space.successors(state).pruned:
                 pruned = state
             transient += late_bound is not None and late_bound.is_transient(state)
             # Give up as soon as the cost so far shows that the remaining states will not fit.
@@ -217,7 +225,7 @@ class _RecheckRun:
             assumed = {fair.action for fair in reported.fairness}
             if self.warned:
                 assumed = {spec.name for spec in self.space.model._meta.fairness}
-            holds = temporal_property_holds(self.space, prop, assumed)
+            holds = temporal_property_holds(self.space, prop, assumed, stopping_actions(reported.verdict))
             if prop.name in self.warned_refinements:
                 # An abstract model must compile, so no search could find a counterexample that only Python has.
                 if holds == isinstance(reported.verdict, Violated):

@@ -14,6 +14,7 @@ from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.execution.plain_python import in_plain_python
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
+from quorate.language.transform.generated_steps import step_label
 
 
 class FairSteps(NamedTuple):
@@ -31,7 +32,8 @@ class Successors:
     steps: list[tuple[State, frozenset[FairSteps]]] = field(default_factory=list)
     enabled: set[FairSteps] = field(default_factory=set)
     by_action: list[tuple[str, State]] = field(default_factory=list)
-    is_pruned: bool = False
+    pruned: set[str | None] = field(default_factory=set)
+    """The label of each unfair action that a bound prunes, and None for any other pruned step."""
     failure: Fault | None = None
 
 
@@ -113,7 +115,7 @@ class LazyStateSpace:
                 result.steps.append((step.state, fairness))
                 result.by_action.append((step.action, step.state))
             else:
-                result.is_pruned = True
+                result.pruned.add(step_label(self.model, step.action) if step.cut and not fairness else None)
         return result
 
     def _fairness_of(self, step: Transition) -> Iterator[FairSteps]:

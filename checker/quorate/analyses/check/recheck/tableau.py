@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import itertools
-from collections.abc import Container, Iterable
+from collections.abc import Collection, Container, Iterable
 from typing import NamedTuple, assert_never
 
 from quorate.analyses.check.recheck.cycles import Arc, Vertex, has_fair_cycle
@@ -26,8 +26,11 @@ class _Position(NamedTuple):
     is_beyond_bound: bool = False
 
 
-def has_violating_execution(space: LazyStateSpace, formula: Formula, assumed: Container[str]) -> bool:
-    """Return True if an execution violates the formula although it satisfies the `assumed` fairness constraints."""
+def has_violating_execution(
+    space: LazyStateSpace, formula: Formula, assumed: Container[str], stopping: Collection[str]
+) -> bool:
+    """Return True if an execution violates the formula although it satisfies the `assumed` fairness constraints,
+    and the actions in `stopping` stop at their bounds."""
     unfolder = _Unfolder(space)
     positions = [_Position(state, frozenset({(formula, False)})) for state in space.initial]
     numbers = {position: number for number, position in enumerate(positions)}
@@ -52,7 +55,7 @@ def has_violating_execution(space: LazyStateSpace, formula: Formula, assumed: Co
             enabled = {steps for steps in successors.enabled if steps.name in assumed}
             for target, taken in successors.steps:
                 arcs.append(Arc(number_of(_Position(target, remainder)), taken, postponed))
-            if successors.is_pruned:
+            if successors.pruned.difference(stopping):
                 arcs.append(Arc(number_of(stuttering._replace(is_beyond_bound=True)), frozenset(), postponed))
         graph.append(Vertex(arcs, enabled))
     return has_fair_cycle(graph, space.budget)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Container, Mapping
+from collections.abc import Collection, Container, Mapping
 
 from quorate.analyses.check.recheck.cycles import Arc, Vertex, has_fair_cycle
 from quorate.analyses.check.recheck.state_space import FairSteps, LazyStateSpace
@@ -13,13 +13,15 @@ from quorate.language.refinement import Refinement
 from quorate.language.state import State
 
 
-def temporal_property_holds(space: LazyStateSpace, prop: Property, assumed: Container[str]) -> bool:
+def temporal_property_holds(
+    space: LazyStateSpace, prop: Property, assumed: Container[str], stopping: Collection[str] = ()
+) -> bool:
     """Decide a property. An LTL formula must hold under the `assumed` fairness constraints alone."""
     if isinstance(prop, Refinement):
         return _refines(space, prop)
     if prop.kind == "recoverable":
         return _is_recoverable(space, prop)
-    return not has_violating_execution(space, prop.of_runs, assumed)
+    return not has_violating_execution(space, prop.of_runs, assumed, stopping)
 
 
 def _is_recoverable(space: LazyStateSpace, prop: Property) -> bool:

@@ -63,7 +63,7 @@ class SafetyClaims(NamedTuple):
 def _is_deadlock(space: LazyStateSpace, state: State) -> bool:
     """Return True if a state has no step, unless the model has processes and all of them are done."""
     successors = space.successors(state)
-    if successors.steps or successors.is_pruned or successors.failure:
+    if successors.steps or successors.pruned or successors.failure:
         return False
     cells = (cell for value in state._values for cell in (value.values() if isinstance(value, MapValue) else [value]))
     labels = [cell for cell in cells if isinstance(cell, ProcessLabel)]

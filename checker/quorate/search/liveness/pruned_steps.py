@@ -1,0 +1,42 @@
+"""The steps that are pruned while a temporal property is pending.
+
+If such a step has no fairness, and the author's own `within` prunes it, then the explored graph has the same fair
+executions as a model in which the action stops there. Any other pruning leaves the property undecided.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import numpy as np
+
+from quorate.codegen.kernel_abi import StateFlags
+from quorate.search.liveness.edges_codegen import NO_TARGET
+from quorate.search.liveness.fair_cycles import FairCycleQuery
+from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph
+
+
+class PendingBounds(NamedTuple):
+    """The `actions` that are pruned, and the nodes of a query's graph where one cannot be assumed to stop."""
+
+    actions: tuple[str, ...]
+    undecided: StateMask
+
+
+def find_pending_bounds(
+    graph: TransitionGraph, query: FairCycleQuery, fairness: Sequence[FairnessTable]
+) -> PendingBounds:
+    states = query.graph.to_state_ids(np.arange(query.graph.state_count))
+    is_pending = np.zeros(graph.state_count, bool)
+    is_pending[states[query.undecided]] = True
+    edges = np.flatnonzero(graph.targets[: graph.edge_count] == NO_TARGET)
+    sources = np.searchsorted(graph.offsets, edges, side="right") - 1
+    labels = graph.labels[edges]
+    is_undecided = (graph.live & np.uint8(StateFlags.RESTRICTED)) != 0
+    for table in fairness:
+        is_undecided[sources[table.groups[labels] != 0]] = True
+    is_pruned = np.zeros(graph.stutter_label, bool)
+    is_pruned[labels[is_pending[sources]]] = True
+    actions = (own.action for own in graph.label_ranges if is_pruned[own.base : own.base + own.size].any())
+    return PendingBounds(tuple(dict.fromkeys(actions)), query.undecided & is_undecided[states])

@@ -1,0 +1,104 @@
+"""Replay of the runs that decide a temporal property, in native Python. It confirms that every step is a step of the
+model, that a cycle is fair, and that the property is violated."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from quorate.data.fairness_notes import StarvedSteps
+from quorate.data.reasons.trace_notes import MAX_LISTED_NAMES, RunIsStuck
+from quorate.data.trace import Trace
+from quorate.execution.conditions import find_condition_fault, violated_constraint
+from quorate.execution.expressions.expression_values import show_value
+from quorate.execution.fairness_groups import groups_of_steps
+from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
+from quorate.language.model import Model
+from quorate.language.properties.base import Property
+from quorate.language.state import State, Transition
+from quorate.language.transform.generated_steps import step_label
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.replay import TraceReplayer
+
+
+class RunReplay:
+    """A converter from sequences of states to validated traces. A lasso consists of its `states`, the index `loop` at
+    which its cycle starts, and the cycle's `steps`."""
+
+    def __init__(self, model: Model, search: BreadthFirstSearch) -> None:
+        self.model = model
+        self.search = search
+        self.replay = TraceReplayer(model, search.kernel, search, ())
+
+    def error_trace(self, states: list[State], condition: Callable[..., Any]) -> Trace:
+        """Return the trace to a state in which evaluating a condition raises an error."""
+        fault = find_condition_fault(condition, self.model._interpreter.at(states[-1]))
+        if fault is None:
+            raise self.replay.mismatch(f"{condition.__name__} raises an error in the kernel, but not in Python")
+        return self.replay.build_trace("fault", None, states, fault)
+
+    def bound_trace(self, prop: Property, states: list[State]) -> Trace:
+        """Return the trace to a state with a pruned step that leaves a property undecided."""
+        cause = min(self._pruning_causes(states[-1]), default=None)
+        if cause is None:
+            raise self.replay.mismatch("a bound prunes a step in the kernel, but not in Python")
+        return dataclasses.replace(self.replay.build_trace("reachable", prop.name, states), reasons=(cause[1],))
+
+    def _pruning_causes(self, state: State) -> Iterator[tuple[bool, str]]:
+        """Describe each pruned step, after a flag that is true if its action could be assumed to stop."""
+        for step in self.model._interpreter.transitions(state):
+            call = self._format_call(step)
+            if step.state is not None and (constraint := violated_constraint(self.model, step.state)) is not None:
+                yield False, f"next, the constraint {constraint.name} prunes {call}"
+            elif step.cut:
+                bound = "a bound" if step.span is None else step.span.text()
+                if any(groups_of_steps(self.model, [step])):
+                    yield False, f"next, {bound} prunes {call}, which is fair and so cannot be assumed to stop"
+                else:
+                    yield "within(" in bound, f"next, {bound} prunes {call}"
+
+    def lasso_trace(self, prop: Property, states: list[State], loop: int, steps: list[Transition]) -> Trace:
+        """Return the trace of a lasso. Its last step returns to the state at index `loop`, unless it stutters."""
+        verdict = LassoVerdict(prop, self.model, states, loop)
+        if not verdict.is_violated:
+            raise self.replay.mismatch(f"a lasso violates {prop.name} in the kernel, but not in Python")
+        if (action := find_starved_action(self.model, states, loop, steps)) is not None:
+            raise self.replay.mismatch(f"a loop is fair in the kernel, but starves {action} in Python")
+        run = self.replay.replay_path(states[: loop + 1]).extended(*steps)
+        trace = self.replay.participants.trace(prop.kind, prop.name, run, None, verdict.explain(), loop)
+        is_stuck = not steps and not any(True for _ in self.model._interpreter.transitions(states[-1]))
+        return dataclasses.replace(trace, is_stuck=is_stuck)
+
+    # -- explanation
+
+    def describe_starvation(
+        self, states: list[State], loop: int, steps: list[Transition]
+    ) -> RunIsStuck | StarvedSteps | None:
+        """Return a note on the steps that the cycle enables but never takes, or on a deadlock; otherwise None."""
+        taken = {self._format_call(step): step_label(self.model, step.action) for step in steps}
+        enabled = [
+            {
+                self._format_call(step): step_label(self.model, step.action)
+                for step in non_stuttering_steps(self.model, state)
+            }
+            for state in loop_states(states, loop)
+        ]
+        calls = {call: action for choices in enabled for call, action in choices.items() if call not in taken}
+        # Actions that are never taken at all are more informative than individual calls.
+        idle = dict.fromkeys(action for action in calls.values() if action not in taken.values())
+        names = list(idle) or list(calls)
+        if not names:
+            return None if steps else RunIsStuck()
+        if not steps:
+            return StarvedSteps(tuple(names), "at the end")
+        always = all(
+            any(name in (call, action) for call, action in choices.items())
+            for choices in enabled
+            for name in names[:MAX_LISTED_NAMES]
+        )
+        return StarvedSteps(tuple(names), "always" if always else "again and again")
+
+    def _format_call(self, step: Transition) -> str:
+        name = step_label(self.model, step.action)
+        return f"{name}({', '.join(show_value(value) for value in step.arguments.values())})"
