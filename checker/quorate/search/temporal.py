@@ -53,7 +53,10 @@ class TemporalChecker:
 
     def check(self, search: BreadthFirstSearch, stopped: Inconclusive | None) -> list[PropertyResult]:
         """Return the result of each property. `stopped` is the reason why the search ended early, or None."""
+        own = search.decide_temporal(self.cuts)
         self.peak_bytes = search.memory_bytes
+        if own is not None:
+            return _without_partial_vacuity(own)
         if search.canonicalizer is not None:
             assert search.symmetry_finder is not None
             self._find_asymmetric_properties(search.symmetry_finder.system, search.canonicalizer.nodes)

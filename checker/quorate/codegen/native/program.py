@@ -70,7 +70,7 @@ class NativeProgram:
         return self.view(result, annotations_of(source)["return"])
 
     def view(self, word: int, kind: Any) -> Any:
-        """Return the value that a word of the type `kind` stands for. A list is a snapshot."""
+        """Return the value that a word of the type `kind` stands for."""
         if kind in (int, bool):
             return kind(word)
         if not word:
@@ -78,16 +78,14 @@ class NativeProgram:
         if kind is Words:
             return ctypes.cast(word, ctypes.POINTER(WORD))
         if class_of(kind) is list:
-            header: Any = NativeObject(self, word, NativeList)
-            element = last_argument(kind)
-            return [self.view(item, element) for item in header.items[: header.length]] if header.length else []
+            return NativeSequence(self, word, last_argument(kind))
         return NativeObject(self, word, kind)
 
     def word_of(self, value: Any, copies: dict[int, tuple[Any, int]]) -> int:
         """Return the word for a value. `copies` has the objects that have been copied, which must stay shared."""
         if isinstance(value, int | None):
             return value or 0
-        if isinstance(value, NativeObject):
+        if isinstance(value, NativeObject | NativeSequence):
             return value._address
         if isinstance(value, ctypes._Pointer):
             return ctypes.addressof(value.contents)
@@ -156,6 +154,23 @@ class NativeObject:
     def __setattr__(self, name: str, value: Any) -> None:
         position, _ = field_of(self._kind, name)
         WORD.from_address(self._address + 8 * position).value = self._program.word_of(value, {})
+
+
+class NativeSequence(Sequence[Any]):
+    """A view of a list in a program's heap."""
+
+    def __init__(self, program: NativeProgram, address: int, element: Any) -> None:
+        self._address = address
+        self._header: Any = NativeObject(program, address, NativeList)
+        self._view = functools.partial(program.view, kind=element)
+
+    def __len__(self) -> int:
+        return int(self._header.length)
+
+    def __getitem__(self, index: int | slice) -> Any:
+        positions = range(len(self))[index]
+        items = self._header.items
+        return self._view(items[positions]) if isinstance(positions, int) else [self._view(items[n]) for n in positions]
 
 
 def _fail() -> None:

@@ -102,6 +102,20 @@ def intersect(target: Words, left: Words, right: Words, count: int) -> None:
         target[index] = left[index] & right[index]
 
 
+def is_subset(small: Words, large: Words, count: int) -> bool:
+    extra = 0
+    for index in range(count):
+        extra |= small[index] & ~large[index]
+    return extra == 0
+
+
+def overlap(left: Words, right: Words, count: int) -> bool:
+    common = 0
+    for index in range(count):
+        common |= left[index] & right[index]
+    return common != 0
+
+
 def clear_words(words: Words, count: int) -> None:
     for index in range(count):
         words[index] = 0

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from quorate.codegen.kernel import Kernel
@@ -34,17 +34,14 @@ class FindingReplayer:
     def replay(self, finding: CoverFinding) -> tuple[list[PackedState], Violation]:
         """Return the states up to a finding, and what happens there. If a network overflows on the way, return that."""
         found: CoverPath = self.search.program.call(path_to_finding, self.search.engine, finding)
-        path = [tuple(self.search.initial[found.initial])]
-        state = self.kernel.codec.decode(path[0], self.model._meta.variables)
         steps = found.steps[::-1]
         site = finding.value - FIRST_SITE if finding.value >= FIRST_SITE else None
         ends_in_failing_step = site is not None and finding.kind != IN_STATE
-        for step in steps[:-1] if ends_in_failing_step else steps:
-            successor = self._take(state, path[-1], step)
-            if successor is None:
-                return path, Violation("fault", 0, action=step.action, site=self._site_of_send(step.action))
-            state = successor
-            path.append(self.kernel.codec.encode(state))
+        taken = steps[:-1] if ends_in_failing_step else steps
+        path = self.follow(found.initial, taken)
+        if len(path) <= len(taken):
+            action = taken[len(path) - 1].action
+            return path, Violation("fault", 0, action=action, site=self._site_of_send(action))
         if finding.kind == OVERFLOW:
             raise _mismatch("a network does not overflow")
         if ends_in_failing_step:
@@ -55,6 +52,18 @@ class FindingReplayer:
             return path, Violation("fault", 0, finding.number, site=site)
         is_goal = self.kernel.system.properties[finding.number].kind == "reachable"
         return path, Violation("reachable" if is_goal else "invariant", 0, finding.number)
+
+    def follow(self, initial: int, steps: Sequence[PathStep]) -> list[PackedState]:
+        """Return the states along some steps from the initial state with a number, up to any overflow."""
+        path = [tuple(self.search.initial[initial])]
+        state = self.kernel.codec.decode(path[0], self.model._meta.variables)
+        for step in steps:
+            successor = self._take(state, path[-1], step)
+            if successor is None:
+                break
+            state = successor
+            path.append(self.kernel.codec.encode(state))
+        return path
 
     def _take(self, state: State, packed: PackedState, step: PathStep) -> State | None:
         """Return the state after a step, or None if it overflows a capacity, which the engine does not enforce."""

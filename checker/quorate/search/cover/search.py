@@ -22,7 +22,6 @@ from quorate.search.cover.layout import CoverLayout, TooManyMessagesError, TooMa
 from quorate.search.cover.plan import CoverPlan
 from quorate.search.cover.steps_codegen import emit_model_code
 
-ENTRY_POINTS = (CoverEngine.add_initial, CoverEngine.run, CoverEngine.load, CoverEngine.covers, path_to_finding)
 FIRST_MESSAGE_ROOM = 16
 """The words in a bitset of messages at first. A search that meets more messages starts again with larger ones."""
 MAX_GROUP_ORDER = 10_080
@@ -41,6 +40,14 @@ class CoveringSearch:
     `poll` is called several times a second, and `on_growth` with each new size of the memory. Either may raise, after
     which the search cannot continue, but keeps its counts and findings.
     """
+
+    entry_points: Sequence[Callable[..., Any]] = (
+        CoverEngine.add_initial,
+        CoverEngine.run,
+        CoverEngine.load,
+        CoverEngine.covers,
+        path_to_finding,
+    )
 
     def __init__(
         self,
@@ -66,7 +73,7 @@ class CoveringSearch:
     def _start(self, message_room: int) -> None:
         functions: list[Any] = [self._code.address(name) for name in FUNCTION_NAMES]
         code = ModelCode(self.layout.local.words, len(self.layout.swaps), _PollPacer(self._poll), *functions)
-        self.program = NativeProgram(ENTRY_POINTS, self._cache_dir)
+        self.program = NativeProgram(self.entry_points, self._cache_dir)
         room = min(message_room, self._max_room)
         self.engine = self.program.copy(self.layout.new_engine(code, room))
         self.program.on_growth = self._on_growth

@@ -11,13 +11,19 @@ from quorate.compiler.check_declarations import declaration_span
 from quorate.data.errors import Span, UsageError, join_names
 from quorate.extension_table import BACK_ENDS
 from quorate.host import shell
-from quorate.language.loading.property_selection import non_temporal_properties
+from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_steps import UNCAUGHT
 from quorate.language.types import version_types
 from quorate.search.options import SearchOptions
 
 USE_EXACT = "use --strategy exact"
+LIVENESS_KINDS = ("eventually", "always_eventually", "eventually_always", "leads_to")
+
+
+def can_cover(model: Model, prop: Property) -> bool:
+    has_plain_fairness = all(spec.where is None for spec in model._meta.fairness)
+    return not prop.is_temporal or (prop.kind in LIVENESS_KINDS and has_plain_fairness)
 
 
 def validate_cover_options(options: SearchOptions, *, reduce: bool, along: str | None) -> None:
@@ -40,10 +46,11 @@ def validate_cover_model(build: ModelBuild, selected: Sequence[Property]) -> Non
     """Raise UsageError unless the covering search can decide the selected properties of a model."""
     if sys.platform in BACK_ENDS:
         raise UsageError("--strategy cover does not run in a browser", hint=USE_EXACT)
-    if temporal := [prop.name for prop in selected if prop.is_temporal]:
-        only = [word for prop in non_temporal_properties(selected) for word in ("--only", prop.name)]
+    if others := [prop.name for prop in selected if not can_cover(build.model, prop)]:
+        only = [word for prop in selected if prop.name not in others for word in ("--only", prop.name)]
         hint = f"add {shell.join_command(only)}, or {USE_EXACT}" if only else USE_EXACT
-        raise UsageError(f"--strategy cover cannot decide {join_names(temporal)}: it decides only safety", hint=hint)
+        supported = f"safety, and {join_names(LIVENESS_KINDS)} under fairness without where="
+        raise UsageError(f"--strategy cover cannot decide {join_names(others)}: it decides only {supported}", hint=hint)
     for name, kind in build.model._meta.variables.items():
         if version_types(kind):
             raise refusal(f"the Version in {name}", declaration_span(build.model, name))

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from quorate.analyses.check.cover import second_opinion
 from quorate.analyses.check.cover.traces import CoverTraces
@@ -12,9 +13,11 @@ from quorate.codegen.kernel import Kernel
 from quorate.compiler.check_declarations import declaration_span
 from quorate.data.covering import Covering
 from quorate.data.reasons.coverage_warnings import ConstantVariable, EmptyQuantifier
-from quorate.data.results import CheckResult, Progress, Symmetry
+from quorate.data.results import CheckResult, Progress, PropertyResult, Symmetry
+from quorate.data.verdict import Cut, Inconclusive, Violated
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import forbid_abort
+from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.model import Model
 from quorate.language.networks import Network
 from quorate.language.properties.base import Property
@@ -23,9 +26,12 @@ from quorate.search.bfs import PROGRESS_SECONDS, BreadthFirstSearch
 from quorate.search.cover.plan import CoverPlan
 from quorate.search.cover.replay import PackedState
 from quorate.search.cover.search import CoveringSearch
-from quorate.search.limits import StopAtLimit
+from quorate.search.limits import StopAtLimit, run_until_stopped
 from quorate.search.options import SearchOptions
 from quorate.search.symmetry.reduction import SymmetryFinder
+
+if TYPE_CHECKING:
+    from quorate.search.cover.convergence.search import LocalGraphSearch
 
 STATES_PER_SLICE = 2_000
 """The number of states that the engine stores between two decisions on whether to continue."""
@@ -52,7 +58,10 @@ class CoveredSpace(BreadthFirstSearch):
         system = kernel.system if symmetry_finder is None else symmetry_finder.system
         self.plan = CoverPlan(system, model._meta.variables, lambda name: declaration_span(model, name))
         self.cover = CoveringSearch(self.plan, initial, self.nodes, kernel.cache_dir, self._poll, self._check_growth)
-        self.traces = CoverTraces(model, selected, self, self.cover)
+        self.traces = CoverTraces(model, non_temporal_properties(selected), self, self.cover)
+        self.temporal = [prop for prop in selected if prop.is_temporal]
+        self.decided: list[PropertyResult] = []
+        self.local_graph: LocalGraphSearch | None = None
         self.is_complete = False
         self.is_running = False
         self.confirmed = 0
@@ -75,8 +84,7 @@ class CoveredSpace(BreadthFirstSearch):
             callback: Callable[[], None] = self.on_long_search
             self.on_long_search = None
             callback()
-        time_left = self.limits.time_left(time.perf_counter() - self.start_time)
-        self._exclude_compilation(self.cover.optimize_if_due(time_left))
+        self._optimize_if_due(self.cover)
         goal = stored + STATES_PER_SLICE
         self.is_running = True
         try:
@@ -91,8 +99,8 @@ class CoveredSpace(BreadthFirstSearch):
         engine = self.cover.engine
         stats = self.stats
         stats.depth = engine.depth
-        stats.enabled = stats.generated = engine.moves.fired
-        stats.cuts = engine.moves.pruned
+        stats.enabled = stats.generated = list(engine.moves.fired)
+        stats.cuts = list(engine.moves.pruned)
         stats.dropped = [before + now for before, now in zip(self.dropped, engine.log.dropped, strict=True)]
         self.traces.build()
         # The engine does not follow a failing step.
@@ -101,7 +109,60 @@ class CoveredSpace(BreadthFirstSearch):
             opinion = second_opinion.CoverAuditor(self, self.cover, self._check_limits_within_block)
             self.confirmed = opinion.confirm_walks() + (opinion.confirm_exact_search() if self.is_audited else 0)
 
+    # -- liveness
+
+    def decide_temporal(self, cuts: tuple[Cut, ...]) -> list[PropertyResult]:
+        def finish() -> None:
+            for _ in self.liveness_slices(cuts):
+                pass
+
+        if len(self.decided) < len(self.temporal) and (stopped := run_until_stopped(finish)) is not None:
+            self.give_up(stopped)
+        return self.decided
+
+    def give_up(self, stopped: Inconclusive) -> None:
+        undecided = self.temporal[len(self.decided) :]
+        self.decided += [PropertyResult(prop.name, prop.kind, stopped, prop.doc) for prop in undecided]
+
+    def liveness_slices(self, cuts: tuple[Cut, ...]) -> Iterator[None]:
+        """Fill in `decided` after a complete search that the `cuts` have pruned. Pause between slices of work."""
+        from quorate.analyses.check.cover.temporal import CoverLiveness
+
+        start = time.perf_counter()
+        search = self.local_graph = self._new_local_graph()
+        self._exclude_compilation(time.perf_counter() - start)
+        self.is_running = True
+        liveness = CoverLiveness(self.model, self, search, cuts)
+
+        def slices() -> Iterator[None]:
+            yield from search.build_graph(liveness.fair_actions)
+            second_opinion.CoverAuditor(self, search, self._poll).confirm_walks()
+            yield from liveness.decide(self.temporal, self.decided)
+
+        for _ in slices():
+            self.limits.enforce(search.runs.used, 0, 0)
+            self._optimize_if_due(search)
+            yield
+
+    def _new_local_graph(self) -> LocalGraphSearch:
+        from quorate.search.cover.convergence.search import LocalGraphSearch
+
+        system = self.kernel.system
+        goals = tuple(replace(condition, kind="reachable") for prop in system.temporal for condition in prop.conditions)
+        plan = CoverPlan(replace(system, properties=goals), self.model._meta.variables, lambda name: None)
+        plan.tallies.clear()
+        plan.dead_fields.clear()
+        return LocalGraphSearch(plan, self.initial, (), self.kernel.cache_dir, self._poll, self._check_growth)
+
     # -- limits and progress
+
+    def _optimize_if_due(self, search: CoveringSearch) -> None:
+        time_left = self.limits.time_left(time.perf_counter() - self.start_time)
+        self._exclude_compilation(search.optimize_if_due(time_left))
+
+    @property
+    def searches(self) -> list[CoveringSearch]:
+        return [self.cover] if self.local_graph is None else [self.cover, self.local_graph]
 
     def _poll(self) -> None:
         if not self.is_running:
@@ -114,7 +175,7 @@ class CoveredSpace(BreadthFirstSearch):
 
     def _check_growth(self, size: int) -> None:
         if self.is_running:
-            self.limits.enforce(0, 0, 0, self.reserved_bytes + size)
+            self.limits.enforce(0, 0, 0, self.memory_bytes - self.searches[-1].program.memory_bytes + size)
 
     def _exclude_compilation(self, seconds: float) -> None:
         self.compile_seconds += seconds
@@ -148,7 +209,7 @@ class CoveredSpace(BreadthFirstSearch):
 
     @property
     def memory_bytes(self) -> int:
-        return self.reserved_bytes + self.cover.program.memory_bytes
+        return self.reserved_bytes + sum(search.program.memory_bytes for search in self.searches)
 
     @property
     def symmetry(self) -> Symmetry | None:
@@ -182,7 +243,8 @@ class CoveredSpace(BreadthFirstSearch):
             dead_fields=tuple(dict.fromkeys(plan.name(rule.cell) for rule in plan.dead_fields)),
             needless_capacities=needless_capacities(self.model),
             confirmed=self.confirmed,
-            is_shortest=self.traces.is_shortest,
+            is_shortest=self.traces.is_shortest
+            and not any(isinstance(item.verdict, Violated) for item in self.decided),
         )
         suspicions = tuple(
             item for item in result.suspicions if not isinstance(item, ConstantVariable | EmptyQuantifier)
@@ -193,7 +255,8 @@ class CoveredSpace(BreadthFirstSearch):
 
     def close(self) -> None:
         super().close()
-        self.cover.close()
+        for search in self.searches:
+            search.close()
 
 
 def needless_capacities(model: Model) -> tuple[str, ...]:

@@ -48,6 +48,13 @@ class StepEffect:
             else:
                 add_bit(messages, change)
 
+    def sends_any(self, messages: Words) -> bool:
+        """Return True if an effect that only sends has one of the messages."""
+        index = 0
+        while index < self.change_count and not has_bit(messages, self.changes[index]):
+            index += 1
+        return index < self.change_count
+
     def sends_beyond(self, messages: Words) -> bool:
         """Return True if an effect that only sends adds to the messages."""
         index = 0
@@ -68,13 +75,14 @@ class LocalStep:
 
 @dataclass
 class LocalState:
-    """A view together with a tally value. `steps` has its steps for all `delivered` messages."""
+    """A view together with a tally value. `steps` and `pruned` have its steps for all `delivered` messages."""
 
     view: KeyView
     value: int
     bits: Words
     delivered: Words
     steps: list[LocalStep] = field(default_factory=list)
+    pruned: list[LocalStep] = field(default_factory=list)
     probed: int = 0
 
 
@@ -140,7 +148,7 @@ class MoveFinder:
             self._reach(tallies.values[index])
         for value in self.reached:  # the list grows
             local = self.local_state(view, value)
-            self._deliver_new(local, inbox)
+            self.deliver_new(local, inbox)
             self.parts.code.spend(1)
             for step in local.steps:
                 if not has_bit(inbox, step.message):
@@ -179,7 +187,7 @@ class MoveFinder:
             self.local_states.append(item.value)
         return item.value
 
-    def _deliver_new(self, local: LocalState, inbox: Words) -> None:
+    def deliver_new(self, local: LocalState, inbox: Words) -> None:
         for word in range(self.parts.message_words):
             for bit in set_bits(inbox[word] & ~local.delivered[word]):
                 self._deliver(local, 64 * word + bit)
@@ -194,6 +202,7 @@ class MoveFinder:
             position += record[LENGTH]
             if record[OUTCOME] == PRUNED:
                 self.pruned[record[SITE]] += 1
+                local.pruned.append(LocalStep(message, local.value, self._effect(local.view, record), record[ACTION]))
             elif record[OUTCOME] == FAILED:
                 local.steps.append(LocalStep(message, local.value, self._effect(local.view, record), record[ACTION]))
             else:

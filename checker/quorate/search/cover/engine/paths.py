@@ -11,7 +11,7 @@ from quorate.search.cover.engine.findings import OVERFLOW, CoverFinding
 from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.engine.model_code import DISCARD
 from quorate.search.cover.engine.moves import ActorMove, LocalStep
-from quorate.search.cover.engine.parts import KeyView, TallyValue
+from quorate.search.cover.engine.parts import KeyView, StateParts, TallyValue
 from quorate.search.cover.engine.saturation import StateChange, saturate
 from quorate.search.cover.engine.symmetry import IDENTITY
 
@@ -25,6 +25,15 @@ class PathStep:
     view: KeyView
     value: TallyValue
     messages: list[int] = field(default_factory=list)
+
+
+def path_step(parts: StateParts, local: LocalStep, view: KeyView) -> PathStep:
+    step = PathStep(local.action, view, parts.values[local.value])
+    step.messages.append(local.message)
+    if local.effect is not None:
+        for index in range(local.effect.change_count):
+            step.messages.append(local.effect.changes[index])
+    return step
 
 
 @dataclass
@@ -107,13 +116,9 @@ class CoverPath:
             self.prepend(edge, change.view)
 
     def prepend(self, edge: ValueEdge, view: KeyView) -> None:
-        step = PathStep(edge.step.action, view, self.engine.parts.values[edge.step.value])
-        step.messages.append(edge.step.message)
-        effect = edge.step.effect
-        if effect is not None:
-            for index in range(effect.change_count):
-                step.messages.append(effect.changes[index])
-                remove_bit(self.needed, effect.changes[index] & ~DISCARD)
+        step = path_step(self.engine.parts, edge.step, view)
+        for message in step.messages:
+            remove_bit(self.needed, message & ~DISCARD)
         add_bit(self.needed, edge.step.message)
         self.values[view.actor.number] = edge.source
         self.steps.append(step)

@@ -1,0 +1,141 @@
+"""The verdicts on liveness after a complete covering search, which has shown that no step fails.
+
+The local graph may have nodes that no run reaches. So it only rules things out; whatever it suggests counts once
+`find_run` has found a run of the model.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+from itertools import groupby
+
+from quorate.data.reasons.inconclusive import BoundsHit, MayNotComeToRest, TemporalUndecided
+from quorate.data.reasons.vacuous import PremiseNeverTrue
+from quorate.data.results import CannotFail, PropertyResult
+from quorate.data.trace import Trace
+from quorate.data.verdict import Cut, FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
+from quorate.execution.explanation.explain_violation import with_notes
+from quorate.execution.lasso_evaluation import non_stuttering_steps
+from quorate.language.model import Model
+from quorate.language.properties.base import Property
+from quorate.language.properties.ltl import propositional_premise
+from quorate.language.state import State
+from quorate.language.transform.generated_steps import step_label
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.cover.convergence.local_graph import ALWAYS, FIRST_CONDITION, NEVER
+from quorate.search.cover.convergence.search import LocalGraphSearch
+from quorate.search.cover.engine.model_code import FIRST_SITE, TRUE
+from quorate.search.cover.replay import FindingReplayer
+from quorate.search.liveness.run_replay import RunReplay
+
+
+class CoverLiveness:
+    """A checker of the `temporal` properties. `space` is the safety search, and `cuts` the bounds that pruned it."""
+
+    def __init__(
+        self, model: Model, space: BreadthFirstSearch, search: LocalGraphSearch, cuts: tuple[Cut, ...]
+    ) -> None:
+        self.model = model
+        self.space = space
+        self.search = search
+        self.cuts = cuts
+        # A run at rest takes no step at all, so the strength and the groups of fairness make no difference.
+        self.fair_actions = {name for spec in model._meta.fairness for name in spec.actions}
+
+    def decide(self, temporal: Sequence[Property], results: list[PropertyResult]) -> Iterator[None]:
+        """Append the result of each property. The graph must be built."""
+        first = 0
+        for prop in temporal:
+            results.append((yield from self._decide(prop, range(first, first + len(prop.conditions)))))
+            first += len(prop.conditions)
+
+    def _decide(self, prop: Property, conditions: range) -> Generator[None, None, PropertyResult]:
+        search = self.search
+        graph = search.graph
+
+        def result(verdict: Verdict) -> PropertyResult:
+            return PropertyResult(prop.name, prop.kind, verdict, prop.doc)
+
+        for number, predicate in zip(conditions, prop.conditions, strict=True):
+            if (yield from search.find_run(graph.nodes_where(number, FIRST_SITE), needs_pending=False)):
+                return result(Violated(self.replay.error_trace(self._found_states(), predicate)))
+        premise = {"eventually": NEVER, "leads_to": FIRST_CONDITION + conditions[0]}.get(prop.kind, ALWAYS)
+        waiting = graph.label(premise, conditions[-1], prop.kind != "eventually_always")
+        if not (yield from search.find_run(waiting)):
+            verdict = yield from self._verdict_without_waiting(prop, conditions[0])
+            vacuity = CannotFail(
+                cause="initial" if premise == NEVER else "never_pending", within_bounds=bool(self.cuts)
+            )
+            return replace(
+                result(verdict), cannot_fail=None if isinstance(verdict, Vacuous | Inconclusive) else vacuity
+            )
+        for node in graph.resting_places(waiting):
+            if (yield from search.find_run([node], comes_to_rest=True)):
+                return result(Violated(self._lasso_trace(prop)))
+        if cycle := sorted(set(graph.cycle_through(waiting))):
+            return result(Inconclusive(MayNotComeToRest(self._labels(cycle))))
+        verdict = yield from self._verdict_without_cycle(prop)
+        fairness = tuple(FairAction(spec.name, spec.strength, spec.per) for spec in self.model._meta.fairness)
+        return replace(result(verdict), fairness=() if isinstance(verdict, Inconclusive) else fairness)
+
+    def _verdict_without_waiting(self, prop: Property, premise: int) -> Generator[None, None, Verdict]:
+        if prop.kind == "leads_to" and not self.cuts:
+            nodes = self.search.graph.nodes_where(premise, TRUE)
+            if not (yield from self.search.find_run(nodes, needs_pending=False)):
+                return Vacuous(PremiseNeverTrue(str(propositional_premise(prop.of_runs))))
+        return (yield from self._verdict_without_cycle(prop))
+
+    def _verdict_without_cycle(self, prop: Property) -> Generator[None, None, Verdict]:
+        """Apply the rule of `search/liveness/pruned_steps.py`."""
+        graph = self.search.graph
+        system = self.search.layout.system
+        stats = self.space.stats
+        undecided = [graph.dropped] if graph.dropped is not None and any(stats.dropped) else []
+        stopping = []
+        for bound in graph.bounds:
+            if not stats.cuts[bound.effect.site] or not bound.target.may_be_pending:
+                continue
+            is_fair = system.actions[bound.step.action].name in self.fair_actions
+            if is_fair or not system.sites[bound.effect.site].is_written:
+                undecided.append(bound.target)
+            elif (yield from self.search.find_run([bound.target])):
+                stopping.append(bound.step.action)
+        if (yield from self.search.find_run([node for node in undecided if node.may_be_pending])):
+            run = self.replay.bound_trace(prop, self._found_states(omitted=1))
+            return Inconclusive(TemporalUndecided(BoundsHit(tuple(cut.condition for cut in self.cuts)), prop.kind, run))
+        if not self.cuts or (prop.kind == "eventually" and not stopping):
+            return Holds()
+        return HoldsWithinBounds(self.cuts, self._labels(sorted(stopping)))
+
+    def _labels(self, actions: Sequence[int]) -> tuple[str, ...]:
+        names = (self.search.layout.system.actions[number].name for number in actions)
+        return tuple(dict.fromkeys(step_label(self.model, name) for name in names))
+
+    # -- traces
+
+    @cached_property
+    def replay(self) -> RunReplay:
+        return RunReplay(self.model, self.space)
+
+    def _found_states(self, omitted: int = 0) -> list[State]:
+        """Replay the run that was found, without its last `omitted` steps."""
+        runs = self.search.runs
+        assert runs.found is not None
+        steps = runs.found_steps()[omitted:][::-1]
+        path = FindingReplayer(self.model, self.space.kernel, self.search).follow(runs.found.root, steps)
+        return [self.replay.replay.decode(state) for state, _ in groupby(path)]
+
+    def _lasso_trace(self, prop: Property) -> Trace:
+        """Complete the run that was found with the sends that fairness forces. Replay confirms that it then rests."""
+        states = self._found_states()
+        for _ in self.search.engine.parts.messages:
+            steps = non_stuttering_steps(self.model, states[-1])
+            forced = next((step.state for step in steps if step.action in self.fair_actions), None)
+            if forced is None:
+                break
+            states.append(forced)
+        trace = self.replay.lasso_trace(prop, states, len(states) - 1, [])
+        note = self.replay.describe_starvation(states, len(states) - 1, [])
+        return trace if note is None else with_notes(trace, note)

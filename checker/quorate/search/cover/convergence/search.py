@@ -1,0 +1,72 @@
+"""The driver of the searches on the local graph. Its generators pause between slices of work."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Generator, Iterator, Sequence
+
+from quorate.codegen.native.primitives import Words
+from quorate.search.cover.convergence.local_graph import LocalGraph, LocalNode
+from quorate.search.cover.convergence.runs import RunSearch
+from quorate.search.cover.engine.main_loop import CoverEngine
+from quorate.search.cover.layout import TooManyMessagesError
+from quorate.search.cover.search import CoveringSearch
+
+WORK_PER_SLICE = 100_000
+
+
+class LocalGraphSearch(CoveringSearch):
+    """A search whose plan has no tallies or dead fields, and whose properties are the conditions of temporal ones."""
+
+    entry_points = (
+        *(CoverEngine.add_initial, CoverEngine.load),
+        *(LocalGraph.add_root, LocalGraph.includes, LocalGraph.find_certain_messages, LocalGraph.nodes_where),
+        *(LocalGraph.label, LocalGraph.resting_places, LocalGraph.cycle_through),
+        *(RunSearch.aim, RunSearch.start, RunSearch.run, RunSearch.found_steps),
+    )
+
+    def build_graph(self, fair_actions: Collection[str]) -> Iterator[None]:
+        while True:
+            try:
+                self._create_graph([action.name in fair_actions for action in self.layout.system.actions])
+                yield from self._search(merges=True)
+                break
+            except TooManyMessagesError:
+                self._restart(2 * self.engine.parts.message_room)
+        self.graph.find_certain_messages()
+
+    def _create_graph(self, is_fair: list[bool]) -> None:
+        engine = self.engine
+
+        def bitset() -> Words:
+            return Words([0] * engine.parts.message_room)
+
+        key = Words([0] * self.layout.local.words)
+        graph = LocalGraph(engine.parts, engine.moves, list(engine.log.constraints), is_fair, key, bitset(), bitset())
+        self.runs = self.program.copy(RunSearch(graph, bitset(), bitset(), bitset()))
+        self.graph = self.runs.graph
+        for state in self.initial:
+            self._poll()
+            engine.add_initial(*self._arguments(state))
+        for initial in engine.initial:
+            self.graph.add_root(initial.state)
+
+    def find_run(
+        self, targets: list[LocalNode], *, needs_pending: bool = True, comes_to_rest: bool = False
+    ) -> Generator[None, None, bool]:
+        """Return True if a run of the model ends in one of the targets. `runs` then has its steps."""
+        self.runs.aim(targets, needs_pending, comes_to_rest)
+        # Unless it forbids messages, merging would only find the graph again.
+        if comes_to_rest and not (yield from self._search(merges=True)):
+            return False
+        return (yield from self._search(merges=False))
+
+    def _search(self, *, merges: bool) -> Generator[None, None, bool]:
+        self.runs.start(merges)
+        yield
+        while not self.runs.run(WORK_PER_SLICE):
+            yield
+        return self.runs.found is not None
+
+    def covers(self, state: Sequence[int]) -> bool:
+        self.engine.load(*self._arguments(state))
+        return self.graph.includes(self.engine.successor)
