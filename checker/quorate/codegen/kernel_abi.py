@@ -45,7 +45,8 @@ class Job(enum.IntEnum):
     ORBIT_SIZES = 24  # for `expand_canonical`: address of one u64 orbit size per state of the block
     OBSERVED_ARGUMENTS = 25  # for `conformance.matching_steps_codegen`: address of the observed arguments
     OBSERVED_STATE = 26  # likewise, address of the observed parts of the successor
-    RULED_OUT = 27  # one bit per strip state in which the action is ruled out, followed by a zero cell
+    MESSAGES = 27  # for `quorate.search.liveness.edges_codegen`: address of the `message_tables`
+    RULED_OUT = 28  # one bit per strip state in which the action is ruled out, followed by a zero cell
     CONSTRAINT_CACHE = RULED_OUT + STRIP_CELLS + 1  # start of the cache of `quorate.codegen.constraints`
     CELLS = CONSTRAINT_CACHE + (1 << CONSTRAINT_CACHE_BITS)
 

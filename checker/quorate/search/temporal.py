@@ -106,6 +106,7 @@ class TemporalChecker:
             return
         # Imported lazily because loading NumPy takes longer than a small check.
         from quorate.search.liveness.edge_permutations import NeedsFullGraph
+        from quorate.search.liveness.edges_codegen import LabelLimitError
         from quorate.search.liveness.liveness import LivenessChecker
 
         try:
@@ -122,6 +123,9 @@ class TemporalChecker:
                 except NeedsFullGraph:
                     self.unreduced[index] = "fairness"
                     continue
+                except LabelLimitError as error:
+                    # A refinement also labels the graph of its abstract model.
+                    verdict, fairness = Inconclusive(error.why), ()
                 prop, note = self.temporal[index], self._cutoff_note(verdict, stopped)
                 # The states that a stopped search did not reach may exercise the property.
                 has_passed = stopped is None and isinstance(verdict, Holds | HoldsWithinBounds)
@@ -130,7 +134,10 @@ class TemporalChecker:
                 self.results[index] = PropertyResult(
                     prop.name, prop.kind, verdict, prop.doc, note, fairness=fairness, cannot_fail=vacuity
                 )
-        except StopAtLimit as stop:
+        except NeedsFullGraph:
+            for index in indices:
+                self.unreduced[index] = "messages"
+        except (StopAtLimit, LabelLimitError) as stop:
             self._give_up(Inconclusive(stop.why), indices)
         except KeyboardInterrupt:
             self._give_up(Inconclusive(Interrupted()), self._undecided)

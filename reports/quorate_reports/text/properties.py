@@ -18,6 +18,10 @@ REACHABILITY_KINDS: tuple[PropertyKind, ...] = ("reachable", "recoverable")
 """The property kinds that test whether a state can be reached. They guarantee nothing about all executions."""
 LIVENESS_KINDS = tuple(kind for kind in TEMPORAL_KINDS if is_ltl(kind))
 NOT_APPLICABLE_REASON = "trivially true with these parameters"
+DELIVERY_NOTE = (
+    "A fair handler on the default network rules out loss, unless a step discards the message. "
+    "To check under loss, use duplicates=False, loss=True."
+)
 MIN_SUMMARY_WIDTH = 16
 """A property's docstring is omitted if fewer columns than this remain for it."""
 
@@ -132,6 +136,8 @@ def write_property_groups(page: TextPage, properties: Sequence[PropertyResult], 
                 indent=2,
                 hang=used if available >= MIN_SUMMARY_WIDTH else 2,
             )
+        if any(prop.assumes_delivery for prop in group.properties):
+            page.line((DELIVERY_NOTE, DIM), indent=2)
 
 
 def _short_verdict_label(prop: PropertyResult) -> tuple[str, str]:

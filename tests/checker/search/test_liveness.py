@@ -24,7 +24,8 @@ from quorate import (
     rerun,
     within,
 )
-from quorate.data.errors import Exit, LoadError, ParameterError
+from quorate.data.errors import Exit, ParameterError
+from quorate.data.reasons.inconclusive import TooManyLabels
 from quorate.data.verdict import FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Violated
 from quorate.search.liveness.graph import TransitionGraph
 from quorate.search.liveness.product_codegen import ProductKernel
@@ -423,7 +424,7 @@ def test_no_fairness_is_suggested_for_a_terminating_execution(cache):
 # -- invalid fairness declarations
 
 
-def test_fair_per_with_too_many_argument_combinations_is_rejected(cache):
+def test_fair_per_with_too_many_argument_combinations_is_inconclusive(cache):
     class Many(Model):
         n = Int(0, 1, init=0)
         properties = [low_again]
@@ -433,8 +434,7 @@ def test_fair_per_with_too_many_argument_combinations_is_rejected(cache):
             require(a == b)
             self.n = 1 - self.n
 
-    with pytest.raises(LoadError):
-        check(Many(), cache_dir=cache)
+    assert check(Many(), cache_dir=cache).verdict.why == TooManyLabels(1_000_000, 65_535, "pick")
 
 
 @pytest.mark.parametrize(

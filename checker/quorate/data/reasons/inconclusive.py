@@ -118,6 +118,15 @@ class FormulaTooLong(Fieldless):
 
 
 @dataclass(frozen=True)
+class TooManyLabels:
+    """A state graph that needs `count` edge labels, of which `action` needs the most."""
+
+    count: int
+    limit: int
+    action: str
+
+
+@dataclass(frozen=True)
 class ScenarioUnfinished:
     """A scenario search that stopped (`why`) before it reached the step with this 1-based `number`."""
 
@@ -166,6 +175,7 @@ StopReason: TypeAlias = (
     | TemporalUndecided
     | MayNotComeToRest
     | FormulaTooLong
+    | TooManyLabels
     | ScenarioUnfinished
     | FailsOutsideScenario
     | NeedsExhaustiveSearch
@@ -238,6 +248,9 @@ def describe_reason(reason: InconclusiveReason) -> str:
             return f"{describe_reason(inner)}; {_describe_undecided(kind)}"
         case FormulaTooLong():
             return "the temporal formula is too large; split it into several properties"
+        case TooManyLabels(count, limit, action):
+            problem = f"the state graph must distinguish {count:,} argument combinations (the limit is {limit:,})"
+            return f"{problem}; lower a parameter, or remove some arguments of {action} from fair_per"
         case ScenarioUnfinished(inner, number, step):
             return f"{describe_reason(inner)}; step {number} of the scenario, {step}, was not reached"
         case FailsOutsideScenario():

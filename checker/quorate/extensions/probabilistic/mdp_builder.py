@@ -43,7 +43,7 @@ class ExploredMdp:
         for name, action in self.action_by_name.items():
             if action.drawn:
                 label_arguments[name] += tuple(_significant_arguments(action))
-        self.graph = TransitionGraph(run.search, label_arguments, cache_dir, loops=True)
+        self.graph = TransitionGraph(run.search, label_arguments, cache_dir, loops=True, ranks_only=True)
         self.sink, self.start = self.graph.state_count, self.graph.state_count + 1
         self.unknown: Mask = np.arange(self.start + 1) >= run.search.stats.expanded
         self.unknown[self.start] = False

@@ -23,7 +23,7 @@ SwapTable: TypeAlias = NDArray[np.intp]
 
 
 class NeedsFullGraph(Exception):  # noqa: N818 - a control-flow signal, not an error
-    """A signal that the fairness distinguishes nodes, so that the quotient graph cannot decide a property."""
+    """A signal that the quotient graph cannot express the fairness, which distinguishes nodes or too many messages."""
 
 
 @dataclass(frozen=True)

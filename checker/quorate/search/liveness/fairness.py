@@ -48,8 +48,8 @@ class EdgeLabels:
         arguments = {}
         code = label - labels.base
         for position, size in reversed(labels.digits):
-            code, rank = divmod(code, size)
-            arguments[choices[position].name] = choices[position].domain.type.unrank(rank)
+            code, digit = divmod(code, size)
+            arguments[choices[position].name] = labels.to_argument(position, choices[position].domain.type, digit)
         return labels.action, arguments
 
     def distinguished_arguments(self, action: str) -> tuple[str, ...]:
@@ -119,6 +119,6 @@ def _project_labels(
         weight //= size
         choice = action.choices[position]
         if choice.name in names:
-            domains[choice.name] = [choice.domain.type.unrank(rank) for rank in range(size)]
+            domains[choice.name] = [labels.to_argument(position, choice.domain.type, digit) for digit in range(size)]
             indices = indices * size + codes // weight % size
     return [dict(zip(domains, values, strict=True)) for values in itertools.product(*domains.values())], indices

@@ -13,14 +13,16 @@ import numpy as np
 from numpy.typing import NDArray
 
 from quorate.codegen.kernel_abi import ExpansionStop, Job, StateFlags
+from quorate.compiler import ir
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.search.batches import MAX_BLOCK_SIZE
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.limits import StopAtLimit
 from quorate.search.liveness.edge_permutations import EdgePermutations
-from quorate.search.liveness.edges_codegen import NO_TARGET, EdgeKernel, assign_labels
+from quorate.search.liveness.edges_codegen import NO_TARGET, EdgeKernel, assign_labels, message_tables
 from quorate.search.liveness.graph_codegen import EXCLUDED, NO_EDGE, FairnessGoal, GraphKernel, StateMark
+from quorate.search.liveness.sent_messages import sent_messages
 
 ByteArray: TypeAlias = NDArray[np.uint8]
 StateIds: TypeAlias = NDArray[np.uint32]
@@ -61,11 +63,14 @@ class TransitionGraph:
         cache_dir: Path | None,
         *,
         loops: bool = False,
+        ranks_only: bool = False,
     ) -> None:
         """List all edges of the expanded states. Labels distinguish at least `label_args` (see `assign_labels`). Raises
-        StopAtLimit at the memory limit, LoadError if too many labels are needed, and KeyboardInterrupt."""
+        StopAtLimit at the memory limit, LabelLimitError, and KeyboardInterrupt. With `ranks_only`, every digit of a
+        label is the rank of an argument."""
         self.search, self.state_count = search, search.store.count
-        self.label_ranges = assign_labels(search.kernel.system, label_args)
+        find_messages = None if ranks_only else self._sent_messages
+        self.label_ranges = assign_labels(search.kernel.system, label_args, find_messages)
         self.code = GraphKernel(cache_dir)
         edge_kernel = search.kernel.auxiliary_code(
             (EdgeKernel, self.label_ranges, loops, search.kernel.code.quick),
@@ -78,6 +83,11 @@ class TransitionGraph:
         self.edge_count = self._list_edges(edge_kernel)
         self.marks: ByteArray = np.zeros(self.state_count, np.uint8)
         self.scc_ids: StateIds = np.empty(self.state_count, np.uint32)
+
+    def _sent_messages(self, handler: ir.ActionIR) -> tuple[int, ...]:
+        # No edge receives any other message, so its fairness group is never enabled and constrains no cycle.
+        states = packed_states(self.search)[self.expanded_states]
+        return sent_messages(self.search.kernel, handler, states, self.poll)
 
     def _expected_edges(self) -> int:
         """Return an upper bound on the number of edges."""
@@ -110,6 +120,8 @@ class TransitionGraph:
         coverage = (ctypes.c_uint64 * len(search.covered))()
         job[Job.COUNTS], job[Job.COVERAGE] = ctypes.addressof(counts), ctypes.addressof(coverage)
         job[Job.LIVE], job[Job.OFFSETS] = self.live.ctypes.data, self.offsets.ctypes.data
+        messages = np.array(message_tables(search.kernel.system, self.label_ranges), np.uint64)
+        job[Job.MESSAGES] = messages.ctypes.data
         batch = search.expander.scratch_batch
         job[Job.BUFFER], job[Job.ORIGINS] = ctypes.addressof(batch.buffer), ctypes.addressof(batch.origins)
         expanded = search.stats.expanded

@@ -9,9 +9,10 @@ from pathlib import Path
 import numpy as np
 from numpy.typing import NDArray
 
+from quorate.compiler import ir
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.liveness.edge_permutations import EdgePermutations, label_swaps, sorting_swaps
+from quorate.search.liveness.edge_permutations import EdgePermutations, NeedsFullGraph, label_swaps, sorting_swaps
 from quorate.search.liveness.graph import EDGE_BYTES, STATE_BYTES, StateMask, TransitionGraph
 from quorate.search.liveness.lasso import Lasso
 from quorate.search.symmetry.canonical import Canonicalizer
@@ -38,6 +39,10 @@ class QuotientGraph(TransitionGraph):
         self.label_swaps = label_swaps(self.system, self.label_ranges, nodes)
         orders = np.frombuffer(b"".join(self.known_orders), np.uint8).reshape(-1, len(self.identity))
         self.permutations: EdgePermutations = EdgePermutations(self.permutation_ids, orders, self.label_swaps)
+
+    def _sent_messages(self, handler: ir.ActionIR) -> tuple[int, ...]:
+        # The messages in the representatives are not closed under permutations of the nodes.
+        raise NeedsFullGraph
 
     def _expected_edges(self) -> int:
         """Return an estimate, because the search weights its counts by orbit size."""

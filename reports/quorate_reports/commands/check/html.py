@@ -26,7 +26,7 @@ from quorate_reports.html.traces import build_trace_views
 from quorate_reports.text.coverage import suspicious_conditions
 from quorate_reports.text.details import detailed_verdict, verdict_remark
 from quorate_reports.text.proof_scope import format_limits
-from quorate_reports.text.properties import doc_summary, group_properties
+from quorate_reports.text.properties import DELIVERY_NOTE, doc_summary, group_properties
 from quorate_reports.text.result import counterexamples, format_headline
 from quorate_reports.text.scope import format_statistics, reduction_lines
 from quorate_reports.text.step_labels import with_step_labels
@@ -192,7 +192,8 @@ def _property_remarks(item: PropertyResult, result: CheckResult) -> tuple[str, .
     )
     used = proof.lemmas if proof is not None and proof.status == "inductive" else ()
     lemmas = f"proved with {', '.join(used)}" if used else ""
-    return tuple(text for text in (verdict_remark(item), inconclusive, unsolved, lemmas) if text)
+    delivery = DELIVERY_NOTE if item.assumes_delivery else ""
+    return tuple(text for text in (verdict_remark(item), delivery, inconclusive, unsolved, lemmas) if text)
 
 
 def _as_paragraph(advice: str) -> str:
