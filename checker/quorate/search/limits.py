@@ -117,10 +117,12 @@ def run_until_stopped(run: Callable[[], None]) -> Inconclusive | None:
     """Call `run`, and turn a limit, an interrupt or a MemoryError into a verdict. Return None if it completes."""
     try:
         run()
-    except StopAtLimit as stop:
-        return Inconclusive(stop.why)
-    except KeyboardInterrupt:
-        return Inconclusive(Interrupted())
-    except MemoryError as error:
-        return Inconclusive(OutOfMemory(str(error)))
+    except (StopAtLimit, KeyboardInterrupt, MemoryError) as error:
+        return stop_verdict(error)
     return None
+
+
+def stop_verdict(error: StopAtLimit | KeyboardInterrupt | MemoryError) -> Inconclusive:
+    if isinstance(error, StopAtLimit):
+        return Inconclusive(error.why)
+    return Inconclusive(OutOfMemory(str(error)) if isinstance(error, MemoryError) else Interrupted())

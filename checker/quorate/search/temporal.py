@@ -31,7 +31,7 @@ def can_check_temporal(search: ExploredSpace) -> bool:
     return (search.is_fully_expanded or search.is_at_limit) and bool(search.levels)
 
 
-def _without_partial_vacuity(results: list[PropertyResult]) -> list[PropertyResult]:
+def without_partial_vacuity(results: list[PropertyResult]) -> list[PropertyResult]:
     """Clear `cannot_fail` on the instances of a quantified property, such as `served(c1)`, unless all have it."""
     # That one node starts with the token is no flaw in "every node eventually has the token".
     exercised = {item.name.partition("(")[0] for item in results if item.cannot_fail is None}
@@ -53,10 +53,7 @@ class TemporalChecker:
 
     def check(self, search: BreadthFirstSearch, stopped: Inconclusive | None) -> list[PropertyResult]:
         """Return the result of each property. `stopped` is the reason why the search ended early, or None."""
-        own = search.decide_temporal(self.cuts)
         self.peak_bytes = search.memory_bytes
-        if own is not None:
-            return _without_partial_vacuity(own)
         if search.canonicalizer is not None:
             assert search.symmetry_finder is not None
             self._find_asymmetric_properties(search.symmetry_finder.system, search.canonicalizer.nodes)
@@ -68,7 +65,7 @@ class TemporalChecker:
             self._give_up(Inconclusive(stop.why), self._undecided)
         if self._undecided:
             self._check_on_full_graph(search)
-        return _without_partial_vacuity([self.results[index] for index in range(len(self.temporal))])
+        return without_partial_vacuity([self.results[index] for index in range(len(self.temporal))])
 
     @property
     def _undecided(self) -> list[int]:

@@ -21,7 +21,7 @@ T = TypeVar("T")
 
 
 class NativeProgram:
-    """The machine code of some `entry_points`, and its heap. `on_growth` may raise to refuse a new size in bytes."""
+    """The machine code of some `entry_points`, and its heap. `on_growth` may raise to refuse further bytes."""
 
     def __init__(self, entry_points: Sequence[Callable[..., Any]], cache_dir: Path | None) -> None:
         self._entry_points = tuple(entry_points)
@@ -110,7 +110,7 @@ class NativeProgram:
 
     def _refill(self, count: int) -> None:
         size = 8 * max(count, CHUNK_WORDS, self.memory_bytes // 64)
-        self.on_growth(self.memory_bytes + size)
+        self.on_growth(size)
         chunk = ReservedMemory(size)
         chunk.commit(size)
         self._chunks.append(chunk)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import functools
 import math
+import sys
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -30,6 +31,8 @@ WORK_BEFORE_OPTIMIZING = 500_000
 """The engine is optimized early, since the cache then has it for every model."""
 CALLS_PER_SAVED_SECOND = 10_000_000
 """The approximate number of calls in which optimizing a model's code saves a second."""
+WORK_PER_SLICE = 100_000
+"""The work between two decisions on whether to continue."""
 POLL_SECONDS = 0.01
 MAX_WORK_PER_POLL = 1 << 13
 
@@ -37,7 +40,7 @@ MAX_WORK_PER_POLL = 1 << 13
 class CoveringSearch:
     """A covering search from packed `initial` states, of a model that is symmetric in the `nodes`.
 
-    `poll` is called several times a second, and `on_growth` with each new size of the memory. Either may raise, after
+    `poll` is called several times a second, and `on_growth` with each further piece of memory. Either may raise, after
     which the search cannot continue, but keeps its counts and findings.
     """
 
@@ -78,19 +81,23 @@ class CoveringSearch:
         self.engine = self.program.copy(self.layout.new_engine(code, room))
         self.program.on_growth = self._on_growth
 
-    def run(self, max_stored: int) -> bool:
-        """Continue until there is a new finding, or `max_stored` states. Return True if the search is complete."""
+    def run(self, max_stored: int, work: int = sys.maxsize) -> bool:
+        """Continue until there is a new finding, `max_stored` states, or more `work`. Return True once complete."""
         while True:
             try:
                 for state in () if self.engine.round else self.initial:
                     self._poll()
                     self.engine.add_initial(*self._arguments(state))
-                return self.engine.run(max_stored)
+                return self.engine.run(max_stored, work)
             except TooManyMessagesError:
                 self._restart(2 * self.engine.parts.message_room)
             except TooManyValuesError:
                 self.layout.plan.tallies.clear()
                 self._restart(self.engine.parts.message_room)
+
+    @property
+    def work(self) -> int:
+        return self.engine.parts.code.work
 
     def _restart(self, message_room: int) -> None:
         outgrown = self.program

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing, suppress
 from dataclasses import replace
+from itertools import islice
 from typing import NoReturn
 
-from quorate.analyses.simulate.walks import WalkBlock, Walker
+from quorate.analyses.simulate.walks import WalkBlock, Walker, WalkResults
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.search.bfs import BreadthFirstSearch, Violation
 from quorate.search.cover.search import CoveringSearch
@@ -33,12 +34,15 @@ class CoverAuditor:
         self.cover = cover
         self.poll = poll
 
-    def confirm_walks(self) -> int:
+    def walk(self, stride: int = 1) -> tuple[int, WalkResults]:
+        """Confirm one of every `stride` states of some walks, and also return what the walks found."""
         engine = self.cover.engine
         walker = Walker(self.space.kernel, SEED, max(MIN_WALK_DEPTH, 2 * engine.depth))
         block = WalkBlock(0, min(MAX_WALKS, MIN_WALKS + engine.stored // STATES_PER_WALK), self.space.initial)
-        count = self._confirm_states(walker.states_of(block))
-        results = walker.run_block(block)
+        return self._confirm_states(islice(walker.states_of(block), 0, None, stride)), walker.run_block(block)
+
+    def confirm_walks(self) -> int:
+        count, results = self.walk()
         self._confirm_findings([results.failure.violation] if results.failure else [], results.witnesses)
         self._confirm_counts(results.counts[1::2], results.cuts, results.dropped, is_complete=False)
         return count

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -14,7 +15,7 @@ from quorate.compiler.check_declarations import declaration_span
 from quorate.data.covering import Covering
 from quorate.data.reasons.coverage_warnings import ConstantVariable, EmptyQuantifier
 from quorate.data.results import CheckResult, Progress, PropertyResult, Symmetry
-from quorate.data.verdict import Cut, Inconclusive, Violated
+from quorate.data.verdict import Inconclusive, Violated
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import forbid_abort
 from quorate.language.loading.property_selection import non_temporal_properties
@@ -25,16 +26,16 @@ from quorate.language.types import NetworkType
 from quorate.search.bfs import PROGRESS_SECONDS, BreadthFirstSearch
 from quorate.search.cover.plan import CoverPlan
 from quorate.search.cover.replay import PackedState
-from quorate.search.cover.search import CoveringSearch
-from quorate.search.limits import StopAtLimit, run_until_stopped
+from quorate.search.cover.search import WORK_PER_SLICE, CoveringSearch
+from quorate.search.limits import StopAtLimit, stop_verdict
 from quorate.search.options import SearchOptions
 from quorate.search.symmetry.reduction import SymmetryFinder
 
 if TYPE_CHECKING:
-    from quorate.search.cover.convergence.search import LocalGraphSearch
+    from quorate.analyses.check.cover.temporal import CoverLiveness
 
-STATES_PER_SLICE = 2_000
-"""The number of states that the engine stores between two decisions on whether to continue."""
+HEAD_START = 10_000_000
+"""The work by which liveness is ahead if no other property is selected. It then seldom needs the safety search."""
 
 
 class CoveredSpace(BreadthFirstSearch):
@@ -57,114 +58,123 @@ class CoveredSpace(BreadthFirstSearch):
         self.nodes = symmetry_finder.find_nodes(Deadline(interrupted=self.interrupted)) if symmetry_finder else ()
         system = kernel.system if symmetry_finder is None else symmetry_finder.system
         self.plan = CoverPlan(system, model._meta.variables, lambda name: declaration_span(model, name))
-        self.cover = CoveringSearch(self.plan, initial, self.nodes, kernel.cache_dir, self._poll, self._check_growth)
-        self.traces = CoverTraces(model, non_temporal_properties(selected), self, self.cover)
-        self.temporal = [prop for prop in selected if prop.is_temporal]
-        self.decided: list[PropertyResult] = []
-        self.local_graph: LocalGraphSearch | None = None
-        self.is_complete = False
         self.is_running = False
+        self.cover = CoveringSearch(self.plan, initial, self.nodes, kernel.cache_dir, self.poll, self._check_growth)
+        self.safety = non_temporal_properties(selected)
+        self.temporal = [prop for prop in selected if prop.is_temporal]
+        self.traces = CoverTraces(model, self.safety, self, self.cover)
+        self.liveness = self._new_liveness() if self.temporal and initial else None
+        self.searches = [self.cover] if self.liveness is None else [self.cover, self.liveness.search]
+        self.complete: CoveringSearch | None = None
+        """The search whose states are known to cover all reachable ones, from none of which a step fails."""
         self.confirmed = 0
         self._exclude_compilation(time.perf_counter() - self.start_time)
+
+    def _new_liveness(self) -> CoverLiveness:
+        from quorate.analyses.check.cover.temporal import CoverLiveness, local_graph_plan
+        from quorate.search.cover.convergence.search import LocalGraphSearch
+
+        plan = local_graph_plan(self.model, self.kernel.system)
+        search = LocalGraphSearch(plan, self.initial, (), self.kernel.cache_dir, self.poll, self._check_growth)
+        return CoverLiveness(self, search)
 
     def run(self) -> None:
         try:
             while not self.advance():
                 pass
-        except (StopAtLimit, KeyboardInterrupt, MemoryError):
-            self.conclude()
-            raise
-        self.conclude()
+        except (StopAtLimit, KeyboardInterrupt, MemoryError) as error:
+            self.conclude(stop_verdict(error))
+            if not self.is_complete:
+                raise
+        else:
+            self.conclude(None)
 
     def advance(self) -> bool:
         """Search a little further. Return True if the search is complete, or has found what it looks for."""
-        stored = self.cover.engine.stored
-        self.limits.enforce(stored, 0, 0)
+        self.limits.enforce(self.stored, 0, 0)
         if self.on_long_search is not None and self._is_long_running():
             callback: Callable[[], None] = self.on_long_search
             self.on_long_search = None
             callback()
-        self._optimize_if_due(self.cover)
-        goal = stored + STATES_PER_SLICE
+        for search in self.searches:
+            time_left = self.limits.time_left(time.perf_counter() - self.start_time)
+            self._exclude_compilation(search.optimize_if_due(time_left))
         self.is_running = True
-        try:
-            self.is_complete = self.cover.run(min(goal, self.limits.max_states or goal))
-        finally:
-            self.is_running = False
-        return self.is_complete or self.traces.has_enough()
+        if self.liveness is not None and self._is_turn_of(self.liveness):
+            return self._advance_liveness(self.liveness)
+        return self._advance_safety()
 
-    def conclude(self) -> None:
+    def _is_turn_of(self, liveness: CoverLiveness) -> bool:
+        if self.is_complete:
+            return True
+        if not self._has_open_liveness or (liveness.is_built and not liveness.stands_alone):
+            return False
+        return liveness.search.work < self.cover.work + (0 if self.safety else HEAD_START)
+
+    def _advance_safety(self) -> bool:
+        if not self.cover.run(self.limits.max_states or sys.maxsize, WORK_PER_SLICE):
+            return self.traces.has_enough()
+        # The engine does not follow a failing step.
+        if not self.traces.follows_every_step():
+            return True
+        self.complete = self.cover
+        self._record_engine_counts()
+        return not self._has_open_liveness
+
+    def _advance_liveness(self, liveness: CoverLiveness) -> bool:
+        next(liveness.slices, None)
+        if self._has_open_liveness:
+            return False
+        if not self.safety:
+            self.complete = self.complete or liveness.search
+        return self.is_complete or (self._violates_liveness and not self.keep_going)
+
+    @property
+    def _has_open_liveness(self) -> bool:
+        return self.liveness is not None and len(self.decided) < len(self.temporal)
+
+    @property
+    def _violates_liveness(self) -> bool:
+        return any(isinstance(item.verdict, Violated) for item in self.decided.values())
+
+    @property
+    def is_complete(self) -> bool:
+        return self.complete is not None
+
+    @property
+    def stored(self) -> int:
+        return self.cover.engine.stored + (0 if self.liveness is None else len(self.liveness.search.runs.pool))
+
+    def record_counts(self, fired: Sequence[int], pruned: Sequence[int], dropped: Sequence[int]) -> None:
+        self.stats.enabled = self.stats.generated = list(fired)
+        self.stats.cuts = list(pruned)
+        self.stats.dropped = [before + now for before, now in zip(self.dropped, dropped, strict=True)]
+
+    def _record_engine_counts(self) -> None:
+        engine = self.cover.engine
+        self.record_counts(engine.moves.fired, engine.moves.pruned, engine.log.dropped)
+
+    def conclude(self, stopped: Inconclusive | None) -> None:
         """Fill in `stats`, and get a second opinion on a complete search."""
         forbid_abort()
-        engine = self.cover.engine
-        stats = self.stats
-        stats.depth = engine.depth
-        stats.enabled = stats.generated = list(engine.moves.fired)
-        stats.cuts = list(engine.moves.pruned)
-        stats.dropped = [before + now for before, now in zip(self.dropped, engine.log.dropped, strict=True)]
+        self.is_running = False
+        self.stats.depth = max(self.cover.engine.depth, self.liveness.search.runs.level if self.liveness else 0)
+        if not self.is_complete:
+            self._record_engine_counts()
         self.traces.build()
-        # The engine does not follow a failing step.
-        self.is_complete &= self.traces.follows_every_step()
-        if self.is_complete and self.initial:
-            opinion = second_opinion.CoverAuditor(self, self.cover, self._check_limits_within_block)
-            self.confirmed = opinion.confirm_walks() + (opinion.confirm_exact_search() if self.is_audited else 0)
-
-    # -- liveness
-
-    def decide_temporal(self, cuts: tuple[Cut, ...]) -> list[PropertyResult]:
-        def finish() -> None:
-            for _ in self.liveness_slices(cuts):
-                pass
-
-        if len(self.decided) < len(self.temporal) and (stopped := run_until_stopped(finish)) is not None:
-            self.give_up(stopped)
-        return self.decided
-
-    def give_up(self, stopped: Inconclusive) -> None:
-        undecided = self.temporal[len(self.decided) :]
-        self.decided += [PropertyResult(prop.name, prop.kind, stopped, prop.doc) for prop in undecided]
-
-    def liveness_slices(self, cuts: tuple[Cut, ...]) -> Iterator[None]:
-        """Fill in `decided` after a complete search that the `cuts` have pruned. Pause between slices of work."""
-        from quorate.analyses.check.cover.temporal import CoverLiveness
-
-        start = time.perf_counter()
-        search = self.local_graph = self._new_local_graph()
-        self._exclude_compilation(time.perf_counter() - start)
-        self.is_running = True
-        liveness = CoverLiveness(self.model, self, search, cuts)
-
-        def slices() -> Iterator[None]:
-            yield from search.build_graph(liveness.fair_actions)
-            second_opinion.CoverAuditor(self, search, self._poll).confirm_walks()
-            yield from liveness.decide(self.temporal, self.decided)
-
-        for _ in slices():
-            self.limits.enforce(search.runs.used, 0, 0)
-            self._optimize_if_due(search)
-            yield
-
-    def _new_local_graph(self) -> LocalGraphSearch:
-        from quorate.search.cover.convergence.search import LocalGraphSearch
-
-        system = self.kernel.system
-        goals = tuple(replace(condition, kind="reachable") for prop in system.temporal for condition in prop.conditions)
-        plan = CoverPlan(replace(system, properties=goals), self.model._meta.variables, lambda name: None)
-        plan.tallies.clear()
-        plan.dead_fields.clear()
-        return LocalGraphSearch(plan, self.initial, (), self.kernel.cache_dir, self._poll, self._check_growth)
+        if stopped is not None:
+            for prop in self.temporal:
+                self.decided.setdefault(prop.name, PropertyResult(prop.name, prop.kind, stopped, prop.doc))
+        if self.complete is not None and self.initial:
+            # If liveness has used up the limits, the safety verdicts still get their walks.
+            poll = self._check_limits_within_block if stopped is None else lambda: None
+            opinion = second_opinion.CoverAuditor(self, self.complete, poll)
+            self.confirmed += opinion.confirm_walks() if self.complete is self.cover else 0
+            self.confirmed += opinion.confirm_exact_search() if self.is_audited and stopped is None else 0
 
     # -- limits and progress
 
-    def _optimize_if_due(self, search: CoveringSearch) -> None:
-        time_left = self.limits.time_left(time.perf_counter() - self.start_time)
-        self._exclude_compilation(search.optimize_if_due(time_left))
-
-    @property
-    def searches(self) -> list[CoveringSearch]:
-        return [self.cover] if self.local_graph is None else [self.cover, self.local_graph]
-
-    def _poll(self) -> None:
+    def poll(self) -> None:
         if not self.is_running:
             return
         self._check_limits_within_block()
@@ -175,7 +185,7 @@ class CoveredSpace(BreadthFirstSearch):
 
     def _check_growth(self, size: int) -> None:
         if self.is_running:
-            self.limits.enforce(0, 0, 0, self.memory_bytes - self.searches[-1].program.memory_bytes + size)
+            self.limits.enforce(0, 0, 0, self.memory_bytes + size)
 
     def _exclude_compilation(self, seconds: float) -> None:
         self.compile_seconds += seconds
@@ -184,8 +194,8 @@ class CoveredSpace(BreadthFirstSearch):
 
     def progress(self, seconds: float) -> Progress:
         engine = self.cover.engine
-        counts = engine.depth, self.generated, engine.stored, self.frontier_size
-        return Progress(*counts, seconds, engine.stored / seconds, self.memory_bytes, covering_round=engine.round)
+        counts = engine.depth, self.generated, self.stored, self.frontier_size
+        return Progress(*counts, seconds, self.stored / seconds, self.memory_bytes, covering_round=engine.round or 1)
 
     # -- results, in the form of an exact search
 
@@ -201,11 +211,11 @@ class CoveredSpace(BreadthFirstSearch):
 
     @property
     def frontier_size(self) -> int:
-        return self.cover.engine.stored - self.cover.engine.position
+        return 0 if self.is_complete else self.cover.engine.stored - self.cover.engine.position
 
     @property
     def generated(self) -> int:
-        return self.cover.engine.generated
+        return self.cover.engine.generated + (0 if self.liveness is None else self.liveness.search.runs.generated)
 
     @property
     def memory_bytes(self) -> int:
@@ -214,8 +224,8 @@ class CoveredSpace(BreadthFirstSearch):
     @property
     def symmetry(self) -> Symmetry | None:
         report = super().symmetry
-        names = tuple(node.describe() for node in self.nodes)
-        return report and replace(report, nodes=names, kept=self.cover.engine.stored)
+        names = tuple(node.describe() for node in self.nodes if self.cover.engine.stored)
+        return report and replace(report, nodes=names, kept=self.stored)
 
     def sample_level(self, level: int, limit: int) -> list[PackedState]:
         return []
@@ -227,29 +237,28 @@ class CoveredSpace(BreadthFirstSearch):
         return list(self.traces.paths[state_id])
 
     def has_state(self, state: PackedState) -> bool | None:
-        return False if self.is_complete and not self.cover.covers(state) else None
+        return False if self.complete is not None and not self.complete.covers(state) else None
 
     def annotate(self, result: CheckResult) -> CheckResult:
         """Add the report on covering to a result, and remove the figures that only the exact search has."""
         engine = self.cover.engine
-        plan = self.plan
+        plan = (self.complete or self.cover).layout.plan
         covering = Covering(
-            stored=engine.stored,
-            kept=engine.store.kept,
-            rounds=engine.round,
+            stored=self.stored,
+            kept=self.stored - engine.stored + engine.store.kept,
+            rounds=engine.round or 1,
             messages=tuple(map(plan.name, plan.channels)),
             exact_messages=tuple(plan.kept),
             tallies=tuple(map(plan.name, plan.tallies)),
             dead_fields=tuple(dict.fromkeys(plan.name(rule.cell) for rule in plan.dead_fields)),
             needless_capacities=needless_capacities(self.model),
             confirmed=self.confirmed,
-            is_shortest=self.traces.is_shortest
-            and not any(isinstance(item.verdict, Violated) for item in self.decided),
+            is_shortest=self.traces.is_shortest and not self._violates_liveness,
         )
         suspicions = tuple(
             item for item in result.suspicions if not isinstance(item, ConstantVariable | EmptyQuantifier)
         )
-        states = replace(result.states, distinct=engine.stored)
+        states = replace(result.states, distinct=self.stored)
         result = replace(result, levels=(), growth=(), coverage=(), unchanged=(), suspicions=suspicions)
         return replace(result, covering=covering, states=states)
 

@@ -1,4 +1,4 @@
-"""The verdicts on liveness after a complete covering search, which has shown that no step fails.
+"""The verdicts on liveness of a covering search.
 
 The local graph may have nodes that no run reaches. So it only rules things out; whatever it suggests counts once
 `find_run` has found a run of the model.
@@ -10,12 +10,17 @@ from collections.abc import Generator, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import groupby
+from typing import TYPE_CHECKING
 
+from quorate.analyses.check.cover.second_opinion import CoverAuditor
+from quorate.analyses.simulate.walks import WalkResults
+from quorate.compiler import ir
+from quorate.compiler.check_declarations import declaration_span
 from quorate.data.reasons.inconclusive import BoundsHit, MayNotComeToRest, TemporalUndecided
 from quorate.data.reasons.vacuous import PremiseNeverTrue
 from quorate.data.results import CannotFail, PropertyResult
 from quorate.data.trace import Trace
-from quorate.data.verdict import Cut, FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
+from quorate.data.verdict import FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
 from quorate.execution.explanation.explain_violation import with_notes
 from quorate.execution.lasso_evaluation import non_stuttering_steps
 from quorate.language.model import Model
@@ -23,33 +28,71 @@ from quorate.language.properties.base import Property
 from quorate.language.properties.ltl import propositional_premise
 from quorate.language.state import State
 from quorate.language.transform.generated_steps import step_label
-from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.cover.convergence.local_graph import ALWAYS, FIRST_CONDITION, NEVER
 from quorate.search.cover.convergence.search import LocalGraphSearch
 from quorate.search.cover.engine.model_code import FIRST_SITE, TRUE
+from quorate.search.cover.plan import CoverPlan
 from quorate.search.cover.replay import FindingReplayer
 from quorate.search.liveness.run_replay import RunReplay
+from quorate.search.verdicts import collect_cuts
+
+if TYPE_CHECKING:
+    from quorate.analyses.check.cover.space import CoveredSpace
+
+
+WALK_STRIDE = 7
+"""A state of a gossip protocol has hundreds of messages, so checking each would take longer than the search."""
+
+
+def local_graph_plan(model: Model, system: ir.System) -> CoverPlan:
+    goals = tuple(replace(condition, kind="reachable") for prop in system.temporal for condition in prop.conditions)
+    plan = CoverPlan(
+        replace(system, properties=goals), model._meta.variables, lambda name: declaration_span(model, name)
+    )
+    plan.tallies.clear()
+    plan.dead_fields.clear()
+    return plan
 
 
 class CoverLiveness:
-    """A checker of the `temporal` properties. `space` is the safety search, and `cuts` the bounds that pruned it."""
+    """A checker that fills in `space.decided`, in turns with the safety search of that space."""
 
-    def __init__(
-        self, model: Model, space: BreadthFirstSearch, search: LocalGraphSearch, cuts: tuple[Cut, ...]
-    ) -> None:
-        self.model = model
+    def __init__(self, space: CoveredSpace, search: LocalGraphSearch) -> None:
+        self.model = space.model
         self.space = space
         self.search = search
-        self.cuts = cuts
         # A run at rest takes no step at all, so the strength and the groups of fairness make no difference.
-        self.fair_actions = {name for spec in model._meta.fairness for name in spec.actions}
+        self.fair_actions = {name for spec in self.model._meta.fairness for name in spec.actions}
+        self.is_built = False
+        self.stands_alone = False
+        """True if it is known without the safety search that no step fails, and which actions and bounds occur."""
+        self.slices = self._run()
 
-    def decide(self, temporal: Sequence[Property], results: list[PropertyResult]) -> Iterator[None]:
-        """Append the result of each property. The graph must be built."""
+    def _run(self) -> Iterator[None]:
+        space = self.space
+        yield from self.search.build_graph(self.fair_actions)
+        space.confirmed, walks = CoverAuditor(space, self.search, space.poll).walk(WALK_STRIDE)
+        self.is_built = True
+        self.stands_alone = self._is_confirmed_by(walks)
+        yield
+        if not space.is_complete:
+            assert self.stands_alone
+            space.record_counts(walks.counts[1::2], walks.cuts, walks.dropped)
+        self.cuts = collect_cuts(self.model, space.kernel, space, space.initial_cuts)
         first = 0
-        for prop in temporal:
-            results.append((yield from self._decide(prop, range(first, first + len(prop.conditions)))))
+        for prop in space.temporal:
+            space.decided[prop.name] = yield from self._decide(prop, range(first, first + len(prop.conditions)))
             first += len(prop.conditions)
+
+    def _is_confirmed_by(self, walks: WalkResults) -> bool:
+        """Return True if no step of the graph fails or overflows, and if real runs show all its actions and bounds."""
+        engine = self.search.engine
+        graph = self.search.graph
+        may_overflow = any(len(engine.parts.messages) > limit.capacity for limit in engine.log.limits)
+        if graph.may_fail or may_overflow or graph.dropped is not None or walks.failure is not None:
+            return False
+        counts = zip((*engine.moves.fired, *engine.moves.pruned), (*walks.counts[1::2], *walks.cuts), strict=True)
+        return all(bool(possible) == bool(actual) for possible, actual in counts)
 
     def _decide(self, prop: Property, conditions: range) -> Generator[None, None, PropertyResult]:
         search = self.search

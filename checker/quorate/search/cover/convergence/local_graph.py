@@ -77,7 +77,6 @@ class LocalGraph:
     parts: StateParts
     moves: MoveFinder
     constraints: list[int]
-    is_fair: list[bool]
     key: Words
     scratch: Words
     discarded: Words
@@ -86,6 +85,8 @@ class LocalGraph:
     bounds: list[LocalEdge] = field(default_factory=list)
     dropped: LocalNode | None = None
     table: WordTable[LocalNode] = field(default_factory=WordTable)
+    is_fair: list[bool] = field(default_factory=list)
+    may_fail: bool = False
     starts_pending: bool = False
 
     # -- construction
@@ -119,7 +120,7 @@ class LocalGraph:
         self.moves.deliver_new(actor, self.scratch)
 
     def connect(self, node: LocalNode, messages: Words) -> None:
-        """Add the edges that some delivered messages enable. The safety search has shown that no step fails."""
+        """Add the edges that some delivered messages enable. A failing step is left to the safety search."""
         if is_subset(messages, node.possible, self.parts.message_words):
             return
         new = self.scratch
@@ -129,7 +130,9 @@ class LocalGraph:
         for actor in node.actors:
             for step in actor.steps:
                 assert step.effect is not None
-                if has_bit(new, step.message) and not is_send(actor, step.effect) and not step.effect.fails:
+                if step.effect.fails:
+                    self.may_fail = True
+                elif has_bit(new, step.message) and not is_send(actor, step.effect):
                     self._add_edge(node, LocalEdge(step, step.effect, self._target(node, step.effect)))
             for step in actor.pruned:
                 assert step.effect is not None

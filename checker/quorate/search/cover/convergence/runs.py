@@ -63,6 +63,7 @@ class RunSearch:
     level: int = 0
     pool: list[NodeVisit] = field(default_factory=list)
     used: int = 0
+    generated: int = 0
 
     def aim(self, targets: list[LocalNode], needs_pending: bool, comes_to_rest: bool) -> None:
         """Choose where the run must end. It can be asked to come to rest only if there is a single target."""
@@ -181,6 +182,7 @@ class RunSearch:
         while len(self.visits) < len(self.graph.nodes):
             self.visits.append(None)
             self.distances.append(0)
+        self.generated += 1
         visit = self.pool[self.used]
         visit.node = node
         copy_into(visit.messages, messages, self.graph.parts.message_words)

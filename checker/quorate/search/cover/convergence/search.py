@@ -9,9 +9,7 @@ from quorate.search.cover.convergence.local_graph import LocalGraph, LocalNode
 from quorate.search.cover.convergence.runs import RunSearch
 from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.layout import TooManyMessagesError
-from quorate.search.cover.search import CoveringSearch
-
-WORK_PER_SLICE = 100_000
+from quorate.search.cover.search import WORK_PER_SLICE, CoveringSearch
 
 
 class LocalGraphSearch(CoveringSearch):
@@ -24,26 +22,31 @@ class LocalGraphSearch(CoveringSearch):
         *(RunSearch.aim, RunSearch.start, RunSearch.run, RunSearch.found_steps),
     )
 
-    def build_graph(self, fair_actions: Collection[str]) -> Iterator[None]:
-        while True:
-            try:
-                self._create_graph([action.name in fair_actions for action in self.layout.system.actions])
-                yield from self._search(merges=True)
-                break
-            except TooManyMessagesError:
-                self._restart(2 * self.engine.parts.message_room)
-        self.graph.find_certain_messages()
-
-    def _create_graph(self, is_fair: list[bool]) -> None:
+    def _start(self, message_room: int) -> None:
+        super()._start(message_room)
         engine = self.engine
 
         def bitset() -> Words:
             return Words([0] * engine.parts.message_room)
 
         key = Words([0] * self.layout.local.words)
-        graph = LocalGraph(engine.parts, engine.moves, list(engine.log.constraints), is_fair, key, bitset(), bitset())
+        graph = LocalGraph(engine.parts, engine.moves, engine.log.constraints, key, bitset(), bitset())
         self.runs = self.program.copy(RunSearch(graph, bitset(), bitset(), bitset()))
         self.graph = self.runs.graph
+
+    def build_graph(self, fair_actions: Collection[str]) -> Iterator[None]:
+        while True:
+            try:
+                self._add_roots()
+                yield from self._search(merges=True)
+                break
+            except TooManyMessagesError:
+                self._restart(2 * self.engine.parts.message_room)
+        self.graph.is_fair = [action.name in fair_actions for action in self.layout.system.actions]
+        self.graph.find_certain_messages()
+
+    def _add_roots(self) -> None:
+        engine = self.engine
         for state in self.initial:
             self._poll()
             engine.add_initial(*self._arguments(state))

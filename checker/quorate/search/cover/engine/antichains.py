@@ -10,6 +10,8 @@ from quorate.search.cover.engine.moves import ActorMove
 from quorate.search.cover.engine.parts import CoverState, KeyView, StateParts
 from quorate.search.cover.engine.symmetry import IDENTITY, SymmetryGroup
 
+COMPARISONS_PER_WORK = 8
+
 
 @dataclass
 class StoredState:
@@ -66,6 +68,7 @@ class AntichainStore:
     orbits: WordTable[KeyOrbit] = field(default_factory=WordTable)
     permutations: list[int] = field(default_factory=list)
     kept: int = 0
+    comparisons: int = 0
 
     def orbit_of(self, key: Words) -> KeyOrbit:
         words = self.parts.code.words
@@ -163,6 +166,8 @@ class AntichainStore:
         return summary
 
     def _is_below(self, small: CoverState, large: CoverState, live: Words) -> bool:
+        self.comparisons += 1
+        self.parts.code.work += self.comparisons % COMPARISONS_PER_WORK == 0
         for word in range(self.parts.message_words):
             if small.messages[word] & ~large.messages[word] & (live[word] | self.always_live[word]):
                 return False

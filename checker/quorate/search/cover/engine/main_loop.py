@@ -35,10 +35,11 @@ class CoverEngine:
     generated: int = 0
     depth: int = 0
 
-    def run(self, max_stored: int) -> bool:
-        """Continue until there is a new finding, or `max_stored` states. Return True if the search is complete."""
+    def run(self, max_stored: int, work: int) -> bool:
+        """Continue until there is a new finding, `max_stored` states, or more `work`. Return True once complete."""
+        end = self.parts.code.work + work
         findings = len(self.log.findings)
-        while len(self.log.findings) == findings and self.stored < max_stored:
+        while len(self.log.findings) == findings and self.stored < max_stored and self.parts.code.work < end:
             if self.position < len(self.queue):
                 self.position += 1
                 self.expand(self.queue[self.position - 1])
