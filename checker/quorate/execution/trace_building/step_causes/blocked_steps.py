@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
 from typing import Any, NamedTuple
 
+from quorate.data.node_names import label_of
 from quorate.data.trace import BlockedStep, Trace
 from quorate.execution.explanation.causes.cells import variable_cell
 from quorate.execution.explanation.causes.value_lines import cell_name, cells_along
@@ -103,16 +104,29 @@ class _BlockedStepSearch:
     def closest_steps(self, action: Action) -> list[tuple[tuple[int, int], BlockedStep]]:
         """Explain the blocked steps of an action that came closest, each with its distance from being enabled."""
         abort_if_overdue()
-        candidates = sorted(self._candidates(action), key=lambda candidate: candidate.distance)
+        candidates = sorted(self._candidates(action), key=self._rank)
         steps: dict[str, tuple[tuple[int, int], BlockedStep]] = {}
         for candidate in candidates[: 4 * MAX_STEPS_PER_ACTION]:
             # Other arguments are worth a line only if they get as far, and beyond the first condition.
             if steps and (candidate.distance != candidates[0].distance or not candidate.passed):
                 break
+            # Another node's false guard may be part of a circular wait, so only its steps without effect are omitted.
+            is_other_node = self._concerns_property(candidates[0]) and not self._concerns_property(candidate)
+            if steps and is_other_node and candidate.replay.error is None:
+                continue
             step = self._explain(candidate)
             if step is not None and all(step.call != other.call for _, other in steps.values()):
                 steps.setdefault(step.condition, (candidate.distance, step))
         return list(steps.values())[:MAX_STEPS_PER_ACTION]
+
+    def _rank(self, candidate: _BlockedChoice) -> tuple[tuple[int, int], bool]:
+        return candidate.distance, not self._concerns_property(candidate)
+
+    def _concerns_property(self, candidate: _BlockedChoice) -> bool:
+        """Return True if a step and the violated property share a node, as `vote(s2)` and `votes(s2)` do."""
+        _, _, arguments = label_of(self._trace.property or "").partition("(")
+        nodes = {show_value(value) for value in candidate.replay.arguments.values() if isinstance(value, NodeValue)}
+        return not nodes.isdisjoint(re.findall(r"\w+", arguments))
 
     def _candidates(self, action: Action) -> Iterator[_BlockedChoice]:
         model = self._model

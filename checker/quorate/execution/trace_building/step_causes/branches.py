@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -13,8 +13,10 @@ from quorate.execution.explanation.explain_property import Explainer
 from quorate.execution.explanation.explain_step import attempt_step
 from quorate.execution.explanation.local_sources import with_definition
 from quorate.execution.explanation.reason import Reason
+from quorate.execution.explanation.return_tracing import MUTABLE_TYPES
 from quorate.execution.expressions.expression_text import SourcePrinter
 from quorate.execution.expressions.expression_values import EvalFailure, show_value, try_eval
+from quorate.execution.state_accesses import Access, WriteAccess
 from quorate.execution.step_replay import StatementVisit, StepReplay, guard_of, last_name
 from quorate.language.actions import StepDisabled
 from quorate.language.model import Model
@@ -178,9 +180,7 @@ def _facts(
     if _truth(condition, env) is not outcome:
         return []
     frame = replay.visits[index].frame
-    definitions = _current_definitions(
-        [visit.statement for visit in replay.visits[:index] if visit.frame is frame], env
-    )
+    definitions = _current_definitions(replay, index, env)
     printer = SourcePrinter(frame.f_code.co_filename, _shown_values(replay.visits[: index + 1], env))
     for name, source in definitions.items():
         defined = with_definition(printer, name, source, env)
@@ -228,16 +228,23 @@ def _shown_values(visits: list[StatementVisit], env: dict[str, Any]) -> dict[str
     return shown
 
 
-def _current_definitions(statements: list[ast.stmt], env: dict[str, Any]) -> dict[str, ast.expr]:
+def _current_definitions(replay: StepReplay, index: int, env: dict[str, Any]) -> dict[str, ast.expr]:
     """Return the locals whose last assignment would still give their value, with the assigned expression."""
     rebound: set[str] = set()
     definitions = []
-    for statement in reversed(statements):
+    current = replay.visits[index]
+    for statement, frame, access_count in reversed(replay.visits[:index]):
+        if frame is not current.frame:
+            continue
         match statement:
             case ast.Assign([ast.Name(name)], source) if name not in rebound:
                 calls = {last_name(node.func) for node in ast.walk(source) if isinstance(node, ast.Call)}
                 reads = {node.id for node in ast.walk(source) if isinstance(node, ast.Name)}
-                is_pure = reads and calls <= PURE_CALLS and reads.isdisjoint({name, *rebound})
+                accesses = replay.accesses[access_count : current.access_count]
+                is_repeatable = calls <= PURE_CALLS or (
+                    isinstance(env.get(name), bool) and _is_read_only(accesses, map(env.get, reads))
+                )
+                is_pure = reads and is_repeatable and reads.isdisjoint({name, *rebound})
                 if is_pure and try_eval(source, env) == env[name]:
                     definitions.append((name, source))
         rebound.update(
@@ -248,6 +255,13 @@ def _current_definitions(statements: list[ast.stmt], env: dict[str, Any]) -> dic
             if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)
         )
     return dict(reversed(definitions))
+
+
+def _is_read_only(accesses: Iterable[Access], operands: Iterable[object]) -> bool:
+    """Return True if code wrote no state, and had no operand that a helper could have changed in place."""
+    if any(isinstance(access, WriteAccess) for access in accesses):
+        return False
+    return not any(type(operand) in MUTABLE_TYPES or isinstance(operand, Iterator) for operand in operands)
 
 
 def _assigned_attributes(statement: ast.stmt) -> list[str]:
