@@ -128,7 +128,7 @@ class Participants:
         trace = replace(trace, parties=parties, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
         trace = replace(trace, tagged_records=tagged_record_variables(self._model))
         if loop is not None or kind == "deadlock":
-            trace = replace(trace, unhandled=tuple(self._unhandled(run.states[-1 if loop is None else loop :])))
+            trace = replace(trace, unhandled=tuple(self._unhandled(run.states, loop)))
         with AbortableStep():
             return self._explained(trace, reason, run)
         return replace(with_property_info(trace, self._model), reasons=(f"{NO_EXPLANATION}: interrupted",))
@@ -266,15 +266,35 @@ class Participants:
             return guards.pop() if len(guards) == 1 else ""
         return ""
 
-    def _unhandled(self, final_states: Sequence[State]) -> Iterator[UnhandledMessage]:
+    def _unhandled(self, states: Sequence[State], loop: int | None) -> Iterator[UnhandledMessage]:
         """Yield the messages that are ignored or rejected in the states in which an execution stays forever."""
+        start = len(states) - 1 if loop is None else loop
+        final_states = states[start:]
         for step in ignored_deliveries(self._model, final_states):
             assert step.state is not None
             data = self.step_data(step)
-            yield UnhandledMessage(data.received, step.action, data.node, condition=self._why_ignored(step.state, step))
+            condition = self._why_ignored(step.state, step)
+            since = states.index(step.state, start)
+            while since and self._is_ignored(states[since - 1], step, condition):
+                since -= 1
+            yield UnhandledMessage(data.received, step.action, data.node, condition=condition, after_step=since)
         for message, handlers in rejected_messages(self._model, final_states).items():
             guard = self._why_rejected(final_states, message, handlers)
-            yield UnhandledMessage(value_to_data(message), ", ".join(handlers), is_rejected=True, condition=guard)
+            since = start
+            while since and self._is_rejected(states[since - 1], message, handlers, guard):
+                since -= 1
+            names = ", ".join(handlers)
+            yield UnhandledMessage(value_to_data(message), names, is_rejected=True, condition=guard, after_step=since)
+
+    def _is_ignored(self, state: State, delivery: Transition, condition: str) -> bool:
+        steps = self._model._interpreter.transitions(state, only=delivery.action)
+        stutters = any(step.arguments == delivery.arguments and step.state == state for step in steps)
+        return stutters and (not condition or self._why_ignored(state, delivery) == condition)
+
+    def _is_rejected(self, state: State, message: RecordValue, handlers: Sequence[str], guard: str) -> bool:
+        if guard:
+            return self._why_rejected([state], message, handlers) == guard
+        return message in rejected_messages(self._model, [state])
 
     def _with_causes(self, trace: Trace, run: Execution) -> Trace:
         """Add what blocks a stuck execution, or the condition behind a flag or an assertion."""

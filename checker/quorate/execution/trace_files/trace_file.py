@@ -326,6 +326,7 @@ def _unhandled_from_data(data: Any) -> UnhandledMessage:
         read_field(data, "node", str, optional=True),
         read_field(data, "is_rejected", bool, optional=True) or False,
         read_field(data, "condition", str, optional=True) or "",
+        read_field(data, "after_step", int, optional=True),
     )
 
 

@@ -52,7 +52,7 @@ class Tracks:
         for arrow in arrows:
             if arrow.source is not None or is_stub(arrow):
                 key = self._key(arrow)
-                last_rows[key] = max(last_rows.get(key, 0), arrow.end or key[0])
+                last_rows[key] = max(last_rows.get(key, 0), arrow.last_row)
         self._last_rows = last_rows
         self._busy_until: dict[tuple[int, int], list[int]] = {}
         self._numbers: dict[tuple[int, int, int], int] = {}

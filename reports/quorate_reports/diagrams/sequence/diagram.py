@@ -283,6 +283,7 @@ class _DiagramBuilder:
             # A rejection is a fact about the last state, and without an addressee there is no lane to draw it on.
             if response is not None and response.is_rejected and target is None:
                 status = "in flight"
+            after_step = (response.after_step or 0) if response is not None and status == "ignored" else 0
             yield MessageArrow(
                 status,
                 edge.start,
@@ -298,6 +299,7 @@ class _DiagramBuilder:
                 is_deciding=edge.end is not None and self._is_deciding(edge.end),
                 is_blamed=self._is_blamed(edge),
                 is_rejected=response is not None and response.is_rejected,
+                after_step=min(after_step, len(self.steps) - 1),
             )
 
     def _is_blamed(self, edge: MessageEdge) -> bool:

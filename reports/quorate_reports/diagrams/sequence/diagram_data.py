@@ -109,6 +109,13 @@ class MessageArrow:
     """True if a new, violating or repeating step or a last write receives the message. All its fields are shown."""
     is_blamed: bool = False
     """True if the presence of the message in the last state decides the verdict."""
+    after_step: int = 0
+    """For a message that no step receives, the step after which it is ignored or rejected for the stated `cause`."""
+
+    @property
+    def last_row(self) -> int:
+        """The row in which the arrow ends."""
+        return max(self.start or 0, self.after_step) if self.end is None else self.end
 
     @property
     def outcome(self) -> str:
@@ -137,8 +144,10 @@ class MessageArrow:
 
     @property
     def is_delayed(self) -> bool:
-        """True if other steps occur between the send and the receive."""
-        return self.end is not None and self.end - (self.start or 0) > 1
+        """True if other steps occur between the send and the receive or rejection."""
+        if self.end is None:
+            return self.last_row > (self.start or 0)
+        return self.end - (self.start or 0) > 1
 
 
 @dataclass(frozen=True)
@@ -195,12 +204,12 @@ class SequenceDiagram:
         return by_row
 
     @cached_property
-    def undelivered_arrows(self) -> dict[int | None, list[MessageArrow]]:
-        """The messages that are never received, by the index of the row that sends them."""
-        by_row = dict[int | None, list[MessageArrow]]()
+    def undelivered_arrows(self) -> dict[int, list[MessageArrow]]:
+        """The messages that are never received, by the index of the row in which their arrows end."""
+        by_row = dict[int, list[MessageArrow]]()
         for arrow in self.arrows:
             if arrow.end is None:
-                by_row.setdefault(arrow.start, []).append(arrow)
+                by_row.setdefault(arrow.last_row, []).append(arrow)
         return by_row
 
     def named_lane(self, text: str) -> int | None:

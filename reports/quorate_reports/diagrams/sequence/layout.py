@@ -135,7 +135,7 @@ class _LayoutPass:
         diagram = self.diagram
         by_row: dict[int, list[int]] = {}
         for index, arrow in enumerate(diagram.arrows):
-            by_row.setdefault((arrow.start or 0) if arrow.end is None else arrow.end, []).append(index)
+            by_row.setdefault(arrow.last_row, []).append(index)
         tops, rows = [0.0], []
         for number in range(len(diagram.rows)):
             self.shapes, self.free = [], [tops[-1] + ROW_PADDING] * len(self.widths)
@@ -185,7 +185,9 @@ class _LayoutPass:
             if is_stub(arrows[index]):
                 self._place_stub(index, y)
             elif arrows[index].end is None:
-                self._connect(index, self._place_arrival(index, y + HALF_LINE))
+                # A late rejection is drawn below the values that cause it.
+                top = max(y + HALF_LINE, *self.free) if arrows[index].is_delayed else y + HALF_LINE
+                self._connect(index, self._place_arrival(index, top))
         self._place_milestones(number, y)
 
     def _place_milestones(self, number: int, y: float) -> None:

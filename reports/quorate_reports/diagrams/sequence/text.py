@@ -157,15 +157,15 @@ class _TextDiagramWriter:
         call = "" if row.call == row.label else row.call
         lines: list[tuple[SpanLine, str]] = [(line, BOLD) for line in wrap_spans([(call, "plain")], width) if call]
         remarks = [*filter(None, map(_delivery_remark, self.diagram.incoming_arrows.get(number, ())))]
-        undelivered = list(self.diagram.undelivered_arrows.get(number, ()))
+        ending = self.diagram.undelivered_arrows.get(number, ())
+        undelivered = [arrow for arrow in ending if arrow.start == number]
         for message in row.sent:
             arrow = next((arrow for arrow in undelivered if arrow.full_text == message), None)
             if arrow is not None:
                 undelivered.remove(arrow)
             remarks.append(f"sends {message}" + (f" ({arrow.outcome or 'still in flight'})" if arrow else ""))
-        # The messages that were in flight from the start have no step that sends them.
-        initial = self.diagram.undelivered_arrows.get(None, ()) if number == 0 else ()
-        remarks += [f"{arrow.full_text} is {arrow.outcome}" for arrow in initial if arrow.outcome]
+        sent_earlier = [arrow for arrow in ending if arrow.start != number]
+        remarks += [f"{arrow.full_text} is {arrow.outcome}" for arrow in sent_earlier if arrow.outcome]
         remarks += [LAST_WRITE] * row.is_last_write
         entries: list[list[TextSpan]] = [[(remark, "quiet")] for remark in remarks]
         entries += [change_spans(change) for change in row.changes]
@@ -256,7 +256,7 @@ class _TextDiagramWriter:
             yield line
 
     def _undelivered_arrow_lines(self, number: int) -> Iterator[list[str]]:
-        """Yield a line for each message that a step sends and no step receives. It dangles unless it is ignored."""
+        """Yield a line for each message of a row that no step receives. It dangles unless it is ignored."""
         for arrow in self.diagram.undelivered_arrows.get(number, ()):
             if arrow.source is not None:
                 line, x = self._lifeline_cells(), self.lane_xs[arrow.source]
