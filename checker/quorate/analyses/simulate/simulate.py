@@ -15,6 +15,7 @@ from pathlib import Path
 from quorate.analyses.simulate.random_search import RandomWalkSearch
 from quorate.analyses.simulate.shrink import shrink_failure
 from quorate.compiler.build import ModelBuild, as_build
+from quorate.compiler.ir_walk import has_assert
 from quorate.data.reasons.inconclusive import NeedsExhaustiveSearch, OnlySimulated
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Walks
 from quorate.data.verdict import Inconclusive
@@ -35,6 +36,7 @@ MAX_INITIAL_STATES = 5_000
 """If a model may have more initial states than this, a random sample of this size is used."""
 DEFAULT_DEPTH, SCENARIO_DEPTH = 100, 25
 """The default walk length: for plain walks, and for walks that start from each step of an `along` scenario."""
+WALKS_WITHOUT_PROPERTIES = 1_000
 DEFAULT_SECONDS = 10.0
 """The time limit when neither `walks` nor `max_time` is given."""
 
@@ -61,7 +63,8 @@ def simulate(
         assert simulate(JobQueue, seed=1, walks=10_000).trace is None
 
     This finds deep bugs in models that are too large for `check`, but cannot prove their absence: without a violation,
-    the verdict is inconclusive. Temporal properties are not checked.
+    the verdict is inconclusive. Temporal properties are not checked. If that leaves no property, `assert` or deadlock
+    check, `walks` defaults to 1,000.
 
     The simulation stops after `walks` walks or `max_time` seconds, or after 10 seconds if neither is given. Each walk
     has at most `depth` steps (default 100). The same `seed` gives the same walks for any number of `threads`. By
@@ -89,6 +92,11 @@ def simulate(
         kernel = search_kernel(build, chosen)
         if kernel.fallback is not None:
             threads = 1
+        has_temporal = any(prop.is_temporal for prop in model._meta.model_properties())
+        if has_temporal and walks is None and not (chosen or deadlock or kernel.fallback is not None):
+            has_assertions = any(has_assert(action.body) for action in kernel.system.actions)
+            # Nothing is left to check. A few walks still reveal the runtime errors of common steps.
+            walks = None if has_assertions else WALKS_WITHOUT_PROPERTIES
         compiled = time.perf_counter()
         seed = random.randrange(SEED_RANGE) if seed is None else seed
         starts = enumerate_initial_states(model, kernel, limits, stop, _sample_initial_transitions(model, seed))

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
 from quorate.data.results import CheckResult
+from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.execution.expressions.expression_values import show_value
 from quorate.host import shell
@@ -65,18 +66,29 @@ def suggest_next_steps(
             if options.store is not None:
                 return [_suggest_disk_search(options, params, "resume", options.store, "--resume")]
             simulate = shell_command("simulate", _CheckScopeOptions.from_check(options), params)
+            can_simulate = _can_simulate(result, options)
             if options.along is not None:
-                return [SuggestedCommand("simulate along", simulate)]
+                return [SuggestedCommand("simulate along", simulate)] if can_simulate else []
             options = replace(options, reduce=False, strategy=None)
             example = _example_first_step(model, has_states=result.states.distinct > 0)
             constrained = shell_command("check", replace(options, along=f"{example}, ..."), params)
-            steps = [SuggestedCommand("simulate", simulate), SuggestedCommand("check along", constrained)]
+            steps = [SuggestedCommand("simulate", simulate)] if can_simulate else []
+            steps.append(SuggestedCommand("check along", constrained))
             is_temporal = any(prop.is_temporal for prop in selected_properties(model, options.only))
             if cause == "memory" and not is_temporal and not result.is_interpreted and result.covering is None:
                 steps.insert(0, _suggest_disk_search(options, params, "use disk", Path("levels")))
             return steps
     liveness = suggest_liveness(type(model), options.model)
     return [*liveness, *(suggest_suite(type(model), options.model) or _suggest_larger_check(model, result, options))]
+
+
+def _can_simulate(result: CheckResult, options: CheckOptions) -> bool:
+    """Return True if random walks, which skip temporal properties, could find a violation that the check missed."""
+    safety = [prop for prop in result.properties if prop.kind not in TEMPORAL_KINDS]
+    if len(safety) == len(result.properties):
+        return True
+    # `simulate` rejects a temporal property in `--only`.
+    return not options.only and any(isinstance(prop.verdict, Inconclusive) for prop in safety)
 
 
 def suggest_reduce(

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import quorate
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import Exit, UsageError
+from quorate.data.errors import Exit, UsageError, join_names
 from quorate.data.quantities import parse_count, parse_seconds
 from quorate.data.reasons.advice import HiddenBugWarning, SuggestedCommand
 from quorate.data.results import CheckResult
@@ -46,6 +46,7 @@ from quorate_reports.formats.check_json import check_to_data
 from quorate_reports.text.console import BAD, TextPage
 from quorate_reports.text.details import write_details
 from quorate_reports.text.result import counterexamples, write_check_report, write_headline, write_warnings
+from quorate_reports.text.values import printable
 
 
 @dataclass(frozen=True)
@@ -98,6 +99,9 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
     build = ModelBuild(instance)
     if not options.quiet:
         announce_interpreted_code(errors, build, select_properties(instance, options.only or None, temporal=False))
+        temporal = [printable(prop.name) for prop in instance._meta.model_properties() if prop.is_temporal]
+        if temporal and not options.only:
+            errors.line(f"note: simulate skips temporal properties: {join_names(temporal)}", hang=2)
     progress = ProgressLine(sys.stderr, width=errors.width)
     try:
         result = quorate.simulate(
