@@ -31,7 +31,8 @@ from quorate.data.verdict import (
     run_to_bound,
     stopping_actions,
 )
-from quorate_reports.text.console import BOLD, DIM, TextPage
+from quorate_reports.text.console import BAD, BOLD, DIM, TextPage
+from quorate_reports.text.equivalent_lassos import group_equivalent
 from quorate_reports.text.proof_scope import write_limits
 from quorate_reports.text.properties import REACHABILITY_KINDS, group_properties, write_property_groups
 from quorate_reports.text.scope import format_statistics, reduction_lines, scope_lines
@@ -78,11 +79,12 @@ def write_check_report(
     write_headline(page, result)
     traces = counterexamples(result)
     if traces:
-        for index, trace in enumerate(traces):
+        for index, (trace, *equivalent) in enumerate(group_equivalent(traces)):
             if index:
                 page.blank()
                 write_trace_headline(page, trace)
             write_violation(page, trace, failing=result.failing)
+            _write_equivalent_instances(page, equivalent)
         if result.walks is None and result.states.distinct:
             page.blank()
             _write_statistics_line(page, result)
@@ -198,6 +200,15 @@ def write_saved_files(page: TextPage, files: Sequence[Path]) -> None:
         by_folder.setdefault(path.parent, []).append(path.name)
     for folder, names in by_folder.items():
         page.line((f"Saved in {folder}: ", DIM), (", ".join(names), DIM), hang=2)
+
+
+def _write_equivalent_instances(page: TextPage, traces: Sequence[Trace]) -> None:
+    if not traces:
+        return
+    names = join_names([printable(trace.property or "") for trace in traces])
+    verb = "is" if len(traces) == 1 else "are"
+    page.blank()
+    page.line((f"✗ {names} {verb} violated in the same way, with the nodes renamed", BAD), hang=2)
 
 
 def _format_count(result: CheckResult) -> str:
