@@ -1,0 +1,87 @@
+"""The comparison of a covering search with the exact search, in both directions."""
+
+from contextlib import closing
+from itertools import product
+
+import pytest
+
+from quorate import check
+from quorate.analyses.check.cover.space import CoveredSpace
+from quorate.analyses.check.cover.traces import CoverTraces
+from quorate.codegen.packing.buffers import join_words
+from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
+
+QUICK = {"z3_time": 0, "threads": 1, "with_advice": False}
+
+
+def check_cover(model, on_complete=None, **options):
+    """Run a covering search that reports its own traces, not those of a small exact search.
+
+    `on_complete` receives the `CoveredSpace` of a complete search, after an audit and before its memory is released.
+    """
+    conclude = CoveredSpace.conclude
+
+    def conclude_and_inspect(space):
+        # Unlike `audit=True`, this omits the slow comparison of the kernel with CPython and z3.
+        space.is_audited |= on_complete is not None
+        conclude(space)
+        if on_complete and space.is_complete:
+            on_complete(space)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(CoverTraces, "_shallow_findings", lambda self, max_depth: [])
+        patch.setattr(CoveredSpace, "conclude", conclude_and_inspect)
+        return check(model, strategy="cover", **QUICK | options)
+
+
+def stored_states(cover):
+    """Yield the local state and the message codes of each model state that a kept state represents."""
+    words, parts = cover.layout.local.words, cover.engine.parts
+    values = [join_words(value.bits[:words]) for value in parts.values]
+    codes = [message.code for message in parts.messages]
+    for state in (stored.state for antichain in cover.engine.store.antichains for stored in antichain.states):
+        bits = join_words(state.messages[: parts.message_words])
+        messages = frozenset(code for number, code in enumerate(codes) if code and bits >> number & 1)
+        for numbers in product(*(tally.values[: tally.size] for tally in state.tallies)):
+            yield join_words(state.key[:words]) + sum(values[number] for number in numbers), messages
+
+
+def assert_stored_states_are_reachable(space):
+    options = SearchOptions(Limits(), keep_going=True, threads=1)
+    with closing(BreadthFirstSearch(space.kernel, space.initial, space.dropped, options)) as exact:
+        exact.run()
+        states = [space.cover.abstract(exact.store.state(number)) for number in range(exact.store.count)]
+    stored = set(stored_states(space.cover))
+    assert stored
+    assert stored <= {(local, frozenset(codes)) for local, codes in states}
+    if not space.nodes:
+        assert {local for local, _ in stored} == {local for local, _ in states}
+
+
+def verdicts(result):
+    return {item.name: type(item.verdict).__name__ for item in result.properties}
+
+
+def fired_actions(result):
+    return {action.name for action in result.actions if action.generated}
+
+
+def bounds_hit(result):
+    return {(cut.condition, cut.span) for cut in result.cuts}
+
+
+def assert_matches_exact(model, exact, **options):
+    """Compare a covering search with the `exact` result of a model that has at most one failure. Return its result."""
+    cover = check_cover(model, assert_stored_states_are_reachable, **options)
+    assert cover.exit_code == exact.exit_code
+    if exact.trace is None:
+        assert cover.covering.confirmed >= exact.states.distinct
+        assert verdicts(cover) == verdicts(exact)
+        assert fired_actions(cover) == fired_actions(exact)
+        assert bounds_hit(cover) == bounds_hit(exact)
+    else:
+        assert (cover.trace.kind, cover.trace.property) == (exact.trace.kind, exact.trace.property)
+        assert len(cover.trace.steps) >= len(exact.trace.steps)
+    return cover
