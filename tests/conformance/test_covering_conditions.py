@@ -1,6 +1,6 @@
 """Each side condition of the covering search has a small model that gets a wrong result without it.
 
-The expected exit codes are derived by hand, and the exact search confirms them.
+Each model states its expected exit code, and the exact search confirms it.
 """
 
 from dataclasses import replace

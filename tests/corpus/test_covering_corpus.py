@@ -130,3 +130,18 @@ def test_a_shipped_model_gets_the_exact_verdict(model):
 def test_a_corpus_model_gets_the_exact_verdict(name, fixed):
     spec = f"{name}:Crash" if name == "full/raft_faults.py" else name
     assert_same_safety_verdict(find_model(f"{CORPUS}/{spec}")(fixed=fixed))
+
+
+@pytest.mark.parametrize(
+    ("name", "fixed", "code"),
+    [
+        full("missed_prepare", False, Exit.LIVENESS),
+        full("missed_prepare", True, Exit.HOLDS),
+        sampled("priority_veto", False, Exit.LIVENESS),
+        sampled("priority_veto", True, Exit.INCONCLUSIVE),
+    ],
+)
+def test_cover_decides_liveness_unless_a_fair_step_is_pruned(name, fixed, code):
+    result = check_cover(find_model(f"{CORPUS}/full/{name}.py")(fixed=fixed), max_memory=MAX_MEMORY)
+    assert result.exit_code == code
+    assert ("prunes timeout" in " ".join(str(result).split())) == (code == Exit.INCONCLUSIVE)

@@ -23,10 +23,10 @@ def check_cover(model, on_complete=None, **options):
     """
     conclude = CoveredSpace.conclude
 
-    def conclude_and_inspect(space):
+    def conclude_and_inspect(space, stopped):
         # Unlike `audit=True`, this omits the slow comparison of the kernel with CPython and z3.
         space.is_audited |= on_complete is not None
-        conclude(space)
+        conclude(space, stopped)
         if on_complete and space.is_complete:
             on_complete(space)
 
