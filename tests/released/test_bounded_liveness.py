@@ -12,13 +12,13 @@ BOUND = "within(self.primary < self.max_writes)"
 IN_CPYTHON = {"self.primary += 1": "self.primary += int(repr(self.backup).isdigit())"}
 CONSTRAINED = {
     "import Bound,": "import constraint, Bound,",
-    "    def is_behind": "    @constraint\n    def is_small(self):\n        return self.primary < 2\n\n    def is_behind",
+    "def is_behind": "@constraint\n    def is_small(self):\n        return self.primary < 2\n\n    def is_behind",
 }
 
 
 @pytest.fixture
-def edit(quorate):
-    shutil.copytree(Path(__file__).parent / "bounded_liveness/project", ".", dirs_exist_ok=True)
+def edit(tmp_path, monkeypatch):
+    monkeypatch.chdir(shutil.copytree(Path(__file__).parent / "bounded_liveness/project", tmp_path / "project"))
 
     def apply(edits, name="mirror.py"):
         text = Path(name).read_text("utf-8")

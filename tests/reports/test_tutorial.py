@@ -21,6 +21,7 @@ PAGES = [
     "tutorial-consensus.md",
     "how-to/write-a-model.md",
     "how-to/model-processes.md",
+    "how-to/check-convergence.md",
     "how-to/read-a-counterexample.md",
     "how-to/automatic-repair.md",
     "how-to/probabilistic-checking.md",
@@ -34,7 +35,11 @@ PAGES = [
     "how-to/mutation-testing.md",
     "how-to/model-transactions.md",
 ]
-PICTURES = {"how-to/model-processes.md": "process.svg", "how-to/model-transactions.md": "lost-update.svg"}
+PICTURES = {
+    "how-to/check-convergence.md": "lost-rumor.svg",
+    "how-to/model-processes.md": "process.svg",
+    "how-to/model-transactions.md": "lost-update.svg",
+}
 """The file in docs/images that shows a page's first counterexample."""
 TIME = re.compile(r"(?<=[0-9], )<?[0-9.]+ m?s$", re.MULTILINE)
 """The elapsed time at the end of a check's statistics line."""

@@ -15,6 +15,7 @@ from typing import TypeAlias
 from quorate.data.errors import Span
 from quorate.data.property_kinds import KindPredicates, PropertyKind
 from quorate.language.params import Expression
+from quorate.language.source.locations import is_generated_path
 from quorate.language.types import Type
 
 NO_SITE = -1
@@ -349,6 +350,11 @@ class Site:
     span: Span = field(compare=False, repr=False)
     is_written: bool = field(default=True, compare=False, repr=False)
     in_history: bool = field(default=False, compare=False, repr=False)
+
+    @property
+    def is_by_author(self) -> bool:
+        """False also for the code of faults and scenarios, which coverage does report."""
+        return self.is_written and not is_generated_path(self.span.path)
 
 
 @dataclass(frozen=True)

@@ -18,10 +18,7 @@ REACHABILITY_KINDS: tuple[PropertyKind, ...] = ("reachable", "recoverable")
 """The property kinds that test whether a state can be reached. They guarantee nothing about all executions."""
 LIVENESS_KINDS = tuple(kind for kind in TEMPORAL_KINDS if is_ltl(kind))
 NOT_APPLICABLE_REASON = "trivially true with these parameters"
-DELIVERY_NOTE = (
-    "A fair handler on the default network rules out loss, unless a step discards the message. "
-    "To check under loss, use duplicates=False, loss=True."
-)
+DELIVERY_NOTE = "With a fair handler, the default network loses no message unless a step discards it"
 MIN_SUMMARY_WIDTH = 16
 """A property's docstring is omitted if fewer columns than this remain for it."""
 
@@ -137,7 +134,7 @@ def write_property_groups(page: TextPage, properties: Sequence[PropertyResult], 
                 hang=used if available >= MIN_SUMMARY_WIDTH else 2,
             )
         if any(prop.assumes_delivery for prop in group.properties):
-            page.line((DELIVERY_NOTE, DIM), indent=2)
+            page.line((DELIVERY_NOTE, DIM), indent=2, hang=2)
 
 
 def _short_verdict_label(prop: PropertyResult) -> tuple[str, str]:

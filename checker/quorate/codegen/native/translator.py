@@ -54,6 +54,8 @@ class _TranslationUnit:
         self.never_unwinding: set[Any] = set()
 
     def function(self, source: Any) -> Function:
+        if not inspect.isfunction(source):
+            raise TypeError(f"native code cannot call {source!r}")
         if source not in self.functions:
             assert source.__qualname__ not in self.module.functions, "two native functions have one name"
             _FunctionTranslator(self, source).translate()

@@ -16,6 +16,7 @@ from quorate.execution.fairness_groups import groups_of_steps
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
+from quorate.language.source.locations import is_generated_path
 from quorate.language.state import State, Transition
 from quorate.language.transform.generated_steps import step_label
 from quorate.search.bfs import BreadthFirstSearch
@@ -50,13 +51,14 @@ class RunReplay:
         for step in self.model._interpreter.transitions(state):
             call = self._format_call(step)
             if step.state is not None and (constraint := violated_constraint(self.model, step.state)) is not None:
-                yield False, f"next, the constraint {constraint.name} prunes {call}"
+                yield False, f"next, the constraint {constraint} prunes {call}"
             elif step.cut:
                 bound = "a bound" if step.span is None else step.span.text()
                 if any(groups_of_steps(self.model, [step])):
                     yield False, f"next, {bound} prunes {call}, which is fair and so cannot be assumed to stop"
                 else:
-                    yield "within(" in bound, f"next, {bound} prunes {call}"
+                    is_own = step.span is not None and not is_generated_path(step.span.path)
+                    yield is_own and "within(" in bound, f"next, {bound} prunes {call}"
 
     def lasso_trace(self, prop: Property, states: list[State], loop: int, steps: list[Transition]) -> Trace:
         """Return the trace of a lasso. Its last step returns to the state at index `loop`, unless it stutters."""

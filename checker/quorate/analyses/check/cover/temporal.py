@@ -141,7 +141,7 @@ class CoverLiveness:
             if not stats.cuts[bound.effect.site] or not bound.target.may_be_pending:
                 continue
             is_fair = system.actions[bound.step.action].name in self.fair_actions
-            if is_fair or not system.sites[bound.effect.site].is_written:
+            if is_fair or not system.sites[bound.effect.site].is_by_author:
                 undecided.append(bound.target)
             elif (yield from self.search.find_run([bound.target])):
                 stopping.append(bound.step.action)
