@@ -163,7 +163,8 @@ class ScenarioRestriction:
             case HoldsWithinBounds(cuts):
                 return replace(verdict, cuts=self._translate_cuts(cuts))
             case Inconclusive(why=TemporalUndecided(run=Trace() as run) as why):
-                return Inconclusive(replace(why, run=replace(self.strip_trace(run), reasons=())))
+                reasons = ("the next step leaves the --along scenario, or another bound",)
+                return Inconclusive(replace(why, run=replace(self.strip_trace(run), reasons=reasons)))
             case Violated(trace):
                 return Violated(self.strip_trace(trace))
         return verdict
