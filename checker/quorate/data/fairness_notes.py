@@ -24,6 +24,7 @@ class SuggestedFairness:
 
     changes: tuple[tuple[str, tuple[str, ...]], ...]
     verdict: Literal["holds", "holds within bounds"]
+    assumption: str = ""
 
 
 class FailsUnderAnyFairness(Fieldless):

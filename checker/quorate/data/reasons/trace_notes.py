@@ -92,10 +92,12 @@ def describe_note(note: TraceNote) -> str:
             return "no step can change the last state"
         case StarvedSteps(names, where):
             return _describe_starved(names, where)
-        case SuggestedFairness(changes, verdict):
+        case SuggestedFairness(changes, verdict, assumption):
             fairness = " and ".join(
                 f"{change} on {join_names(names)}" if names else change for change, names in changes
             )
+            if assumption:
+                return f"with {fairness} it would hold if {assumption}"
             return f"with {fairness} it would hold{'' if verdict == 'holds' else ' within the bounds'}"
         case FailsUnderAnyFairness():
             return "no fairness assumption on the actions would rule out all such counterexamples"

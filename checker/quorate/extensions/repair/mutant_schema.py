@@ -21,7 +21,7 @@ from quorate.compiler.ir import Site
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.trace import Trace
-from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Violated
+from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Violated, stopping_actions
 from quorate.extensions.repair.edits import STANDALONE_KINDS, SWITCH_VARIABLE, Edit, rejected_switch_values
 from quorate.extensions.repair.preserved_behaviors import state_set_digest
 from quorate.extensions.repair.repair_target import RepairTarget
@@ -239,7 +239,7 @@ class MutantSchema:
             verdict, _ = liveness.check_property(index)
             if isinstance(verdict, Violated):
                 return CandidateResult(failure=self._pack_lasso(verdict.trace, search, number, prop.name))
-            if not isinstance(verdict, Holds | HoldsWithinBounds):
+            if not isinstance(verdict, Holds | HoldsWithinBounds) or stopping_actions(verdict):
                 undecided = undecided or CandidateResult(unknown=f"{prop.name} is not known to hold")
         return undecided
 

@@ -206,8 +206,7 @@ class CoveredSpace(BreadthFirstSearch):
     @property
     def levels(self) -> tuple[int, ...]:
         # The verdicts only need to know whether there is more than one state.
-        has_step = any(self.expander.successors(self.initial[0])) if self.initial else False
-        return (len(self.initial) + has_step,)
+        return (len(self.initial) + any(self.expander.successors(self.initial[0])),) if self.initial else ()
 
     @property
     def frontier_size(self) -> int:
