@@ -10,7 +10,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.data.errors import UsageError
-from quorate.data.reasons.inconclusive import Interrupted, LimitReached, OutOfMemory, StateCountOverflow
+from quorate.data.reasons.inconclusive import (
+    InconclusiveReason,
+    Interrupted,
+    LimitReached,
+    OutOfMemory,
+    StateCountOverflow,
+)
 from quorate.data.verdict import Inconclusive
 from quorate.host.deadline import Deadline
 from quorate.host.memory import available_memory
@@ -65,7 +71,7 @@ def default_memory_limit() -> int | None:
 class StopAtLimit(Exception):  # noqa: N818 - an outcome of the search, not an error
     """The exception that ends a search at a limit. `why` identifies the limit."""
 
-    def __init__(self, why: LimitReached | StateCountOverflow | Interrupted) -> None:
+    def __init__(self, why: InconclusiveReason) -> None:
         super().__init__(why)
         self.why = why
 

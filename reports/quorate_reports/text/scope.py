@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
 from quorate.data.proof_scope import ProofScope
 from quorate.data.results import CheckResult, ReducedSearch
-from quorate.data.verdict import Cut, stopping_actions
+from quorate.data.verdict import Cut, Violated, stopping_actions
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.covering import covering_lines
 from quorate_reports.text.proof_scope import format_full_scope
@@ -63,7 +64,18 @@ def reduction_lines(result: CheckResult) -> list[str]:
     lines = [line for search in result.reductions for line in _describe_search(search, len(result.reductions) > 1)]
     if result.covering is not None:
         lines += covering_lines(result.covering, has_trace=result.trace is not None)
-    return [*map(printable, lines), *not_checked_lines(result)]
+    return [*map(printable, (*lines, *_method_lines(result))), *not_checked_lines(result)]
+
+
+def _method_lines(result: CheckResult) -> Iterator[str]:
+    """Name the engines that decided properties beside the search that the counts describe."""
+    for method in dict.fromkeys(prop.method for prop in result.properties if prop.method is not None):
+        decided = [prop for prop in result.properties if prop.method == method]
+        source = "a search for cycles among the first states" if method == "the partial graph" else method
+        if any(isinstance(prop.verdict, Violated) for prop in decided):
+            yield f"Found by {source}; a shorter counterexample may exist"
+        else:
+            yield f"Decided by {source}: {join_names([prop.name for prop in decided])}"
 
 
 def not_checked_lines(result: CheckResult) -> list[str]:

@@ -63,6 +63,7 @@ class RandomWalkSearch(BreadthFirstSearch):
                 raise UsageError(f"{name} must be positive, not {value}")
         super().__init__(kernel, initial, dropped, options)
         self.seed, self.depth, self.max_walks = seed, depth, walks
+        self.first_walk = 0
         self.stages, self.stage_actions = stages, stage_actions
         self.block_size = STAGE_BLOCK_SIZE if stages else WALKS_PER_BLOCK
         if kernel.fallback is not None:
@@ -122,7 +123,9 @@ class RandomWalkSearch(BreadthFirstSearch):
                 return
 
     def _run_blocks(self) -> Iterator[tuple[WalkBlock, WalkResults]]:
-        numbers = iter(range(0, sys.maxsize if self.max_walks is None else self.max_walks, self.block_size))
+        numbers = iter(
+            range(self.first_walk, sys.maxsize if self.max_walks is None else self.max_walks, self.block_size)
+        )
         is_compiled = self.kernel.fallback is None
         run_blocks = WalkerPool(self._make_walker, self.threads).run_blocks if is_compiled else self._run_interpreted
         if not self.stages:

@@ -31,6 +31,8 @@ StateMask: TypeAlias = NDArray[np.bool_]
 AcceptanceBits: TypeAlias = NDArray[np.uint16]
 """For each state, a bit mask of the Büchi acceptance sets that contain it."""
 
+MAX_STATES_UNOPTIMIZED = 150_000
+"""Up to this size, listing the edges takes less time than optimizing the code for it."""
 EDGE_BYTES = 6
 STATE_BYTES = 30
 """An upper bound on the memory per state, excluding edges: its offset, its flags, and scratch space for SCC search."""
@@ -72,9 +74,10 @@ class TransitionGraph:
         find_messages = None if ranks_only else self._sent_messages
         self.label_ranges = assign_labels(search.kernel.system, label_args, find_messages)
         self.code = GraphKernel(cache_dir)
+        quick = search.kernel.code.quick or self.state_count <= MAX_STATES_UNOPTIMIZED
         edge_kernel = search.kernel.auxiliary_code(
-            (EdgeKernel, self.label_ranges, loops, search.kernel.code.quick),
-            lambda: EdgeKernel(search.kernel, self.label_ranges, cache_dir, loops=loops),
+            (EdgeKernel, self.label_ranges, loops, quick),
+            lambda: EdgeKernel(search.kernel, self.label_ranges, cache_dir, loops=loops, quick=quick),
         )
         self.resolve = edge_kernel.resolve
         self.offsets: NDArray[np.uint64] = np.zeros(self.state_count + 1, np.uint64)

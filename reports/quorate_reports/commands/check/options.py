@@ -32,7 +32,7 @@ CheckFormat: TypeAlias = Literal["text", "json", "junit", "github"]
 class CheckOptions:
     """Check a model's properties in every reachable state.
 
-    A violation is shown as a shortest counterexample, and saved with its sequence diagram.
+    A violation is shown as a counterexample, and saved with its sequence diagram.
 
     Exit code: 0 holds, 10 vacuous, 11 deadlock, 12 safety, 13 liveness, 14 assertion, 20 inconclusive,
     75 runtime error in the model, 150 load error, 151 bad parameter, 2 usage, 255 internal.
@@ -67,8 +67,8 @@ class CheckOptions:
     report: Path | None = option("--report", "Also write an HTML report.", metavar="FILE", type=Path, rerun=False)
     strategy: Strategy | None = option(
         "--strategy",
-        "exact lists every state. cover stores only the states with the most messages, and decides safety.  "
-        "[default: exact]",
+        "exact lists every state. cover stores only the states with the most messages. auto starts as exact, "
+        "and adds covering and random walks to a long search.  [default: auto for text, else exact]",
         metavar="NAME",
         choices=get_args(Strategy),
         group=ENGINE,

@@ -11,7 +11,7 @@ import quorate
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, UsageError
 from quorate.data.results import CheckResult
-from quorate.data.verdict import exit_code, worst_verdict
+from quorate.data.verdict import Verdict, describe_stopping, exit_code, stopping_actions, worst_verdict
 from quorate.host import shell
 from quorate.language.loading.finder import find_function
 from quorate.language.loading.git_revisions import open_model
@@ -61,9 +61,14 @@ def _write_verdicts(page: TextPage, verdicts: VerdictChanges, check: CheckResult
         page.line(f"{printable(name)}: the verdict changed from {before} to ", (after, verdict_style(verdict)))
 
 
+def _describe(verdict: Verdict) -> str:
+    stopping = stopping_actions(verdict)
+    return f"holds if {describe_stopping(stopping)}" if stopping else verdict.name
+
+
 def changed_verdicts(old: CheckResult, new: CheckResult) -> VerdictChanges:
     """Return the properties whose verdict changed. A property that one version lacks is "absent" there."""
-    before, after = ({item.name: item.verdict.name for item in result.properties} for result in (old, new))
+    before, after = ({item.name: _describe(item.verdict) for item in result.properties} for result in (old, new))
     names = dict.fromkeys((*before, *after))
     pairs = {name: (before.get(name, "absent"), after.get(name, "absent")) for name in names}
     return {name: pair for name, pair in pairs.items() if pair[0] != pair[1]}

@@ -68,6 +68,7 @@ class CoveredSpace(BreadthFirstSearch):
         self.complete: CoveringSearch | None = None
         """The search whose states are known to cover all reachable ones, from none of which a step fails."""
         self.confirmed = 0
+        self.is_concluded = False
         self._exclude_compilation(time.perf_counter() - self.start_time)
 
     def _new_liveness(self) -> CoverLiveness:
@@ -79,6 +80,8 @@ class CoveredSpace(BreadthFirstSearch):
         return CoverLiveness(self, search)
 
     def run(self) -> None:
+        if self.is_concluded:
+            return
         try:
             while not self.advance():
                 pass
@@ -145,6 +148,10 @@ class CoveredSpace(BreadthFirstSearch):
     def stored(self) -> int:
         return self.cover.engine.stored + (0 if self.liveness is None else len(self.liveness.search.runs.pool))
 
+    @property
+    def work(self) -> int:
+        return sum(search.work for search in self.searches)
+
     def record_counts(self, fired: Sequence[int], pruned: Sequence[int], dropped: Sequence[int]) -> None:
         self.stats.enabled = self.stats.generated = list(fired)
         self.stats.cuts = list(pruned)
@@ -157,6 +164,7 @@ class CoveredSpace(BreadthFirstSearch):
     def conclude(self, stopped: Inconclusive | None) -> None:
         """Fill in `stats`, and get a second opinion on a complete search."""
         forbid_abort()
+        self.is_concluded = True
         self.is_running = False
         self.stats.depth = max(self.cover.engine.depth, self.liveness.search.runs.level if self.liveness else 0)
         if not self.is_complete:

@@ -1,0 +1,94 @@
+"""The policy of `strategy="auto"`: when each engine runs, and which answer counts.
+
+The exact search leads. Between its blocks, the other engines catch up with their shares of its work. Work is computed
+from counts and never from a clock, so the result does not depend on the machine or on the number of threads.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack, suppress
+from typing import TYPE_CHECKING
+
+from quorate.analyses.check.auto.work import SECOND, SearchMeter
+from quorate.data.reasons.inconclusive import StoppedAtViolation
+from quorate.data.results import CheckResult, PropertyResult
+from quorate.data.verdict import Inconclusive, Violated
+from quorate.search.exploration import Exploration
+from quorate.search.limits import StopAtLimit, run_until_stopped
+
+if TYPE_CHECKING:
+    from quorate.analyses.check.auto.engines import SideEngine
+
+HEAD_START = 1 * SECOND
+"""A search that ends within this work keeps its counts and its shortest counterexample."""
+SHARES = {"covering": 0.6, "random walks": 0.12, "the partial graph": 0.08}
+"""The work of each engine, relative to that of the exact search."""
+COVERING_MEMORY_SHARE = 0.25
+"""Beyond this part of the memory, covering waits until the exact search is dropped."""
+LAST_CHANCE = 30 * SECOND
+"""Once no exhaustive search is left, the other engines get their shares of this much work."""
+
+
+class _CoveringWonError(Exception):
+    """A signal to abandon the exact search."""
+
+
+class Portfolio:
+    """The engines around one exact search. `conclude` runs a search to its end, and returns its result."""
+
+    def __init__(self, exact: Exploration, conclude: Callable[[Exploration], CheckResult]) -> None:
+        self.exact = exact
+        self.conclude = conclude
+        self.meter = SearchMeter(exact.search)
+        self.stack = ExitStack()
+        self.engines: Sequence[SideEngine] | None = None
+        self.answers: dict[str, PropertyResult] = {}
+        self.winner: Exploration | None = None
+
+    def run(self) -> CheckResult:
+        self.exact.search.on_block = self._between_blocks
+        with self.stack:
+            with suppress(_CoveringWonError):
+                result = self.conclude(self.exact)
+                if isinstance(result.verdict, Inconclusive) and result.verdict.cause == "memory":
+                    run_until_stopped(self._continue_without_exact_search)
+                return result.with_answers(self.answers.values())
+            assert self.winner is not None
+            return self.conclude(self.winner)
+
+    def _between_blocks(self) -> None:
+        search = self.exact.search
+        shared = self.meter.read() - HEAD_START
+        if shared > 0:
+            limit = search.limits.max_memory or math.inf
+            search.reserved_bytes = 0
+            # One slice can double a table, so covering leaves half of the free memory.
+            self._catch_up(shared, min(COVERING_MEMORY_SHARE * limit, (limit - search.memory_bytes) / 2))
+            search.reserved_bytes = sum(engine.memory_bytes for engine in self._running())
+
+    def _continue_without_exact_search(self) -> None:
+        shared = self.meter.total
+        while any(engine.is_exhaustive for engine in self._running()):
+            shared += SECOND
+            self._catch_up(shared, math.inf, is_alone=True)
+        self._catch_up(LAST_CHANCE, math.inf, is_alone=True)
+
+    def _running(self) -> list[SideEngine]:
+        if self.engines is None:
+            # Imported lazily, because most searches end within their head start.
+            from quorate.analyses.check.auto.engines import side_engines
+
+            self.engines = side_engines(self.exact, self.answers, self.stack)
+        return [engine for engine in self.engines if engine.is_running]
+
+    def _catch_up(self, shared: float, memory: float, *, is_alone: bool = False) -> None:
+        for engine in self._running():
+            while engine.is_running and engine.work < SHARES[engine.method] * shared and engine.memory_bytes < memory:
+                self.winner = engine.take_turn(is_alone=is_alone)
+                if self.winner is not None:
+                    raise _CoveringWonError
+                is_violated = any(isinstance(item.verdict, Violated) for item in self.answers.values())
+                if is_violated and not self.exact.options.keep_going:
+                    raise StopAtLimit(StoppedAtViolation())

@@ -1,0 +1,50 @@
+"""Estimates of an engine's work from its counts. They are within a factor of about four on the corpus."""
+
+from __future__ import annotations
+
+from quorate.codegen.kernel import Kernel
+from quorate.search.bfs import BreadthFirstSearch
+
+SECOND = 10**9
+"""A unit of work is about a nanosecond on one core."""
+PER_STEP = 40
+PER_STEP_AND_WORD = 1
+PER_INTERPRETED_STEP = 3_000
+PER_CANONICAL_FORM = 100
+PER_CANONICAL_WORD = 25
+MAX_CANONICAL_WORDS = 20
+"""A wider state is mostly an empty bitset of messages."""
+PER_COVERING_UNIT = 500
+
+
+def work_of_steps(kernel: Kernel, states: float, steps: float) -> float:
+    """Return the work of expanding some states. Trying an action costs about as much as a step."""
+    attempts = steps + states * len(kernel.system.actions)
+    if kernel.fallback is not None:
+        return attempts * PER_INTERPRETED_STEP
+    return attempts * (PER_STEP + PER_STEP_AND_WORD * kernel.layout.words)
+
+
+class SearchMeter:
+    """The `total` work of an exact search, which keeps growing when the search restarts with symmetry reduction."""
+
+    def __init__(self, search: BreadthFirstSearch) -> None:
+        self.search = search
+        self.total = 0.0
+        self._expanded = 0
+
+    def read(self) -> float:
+        search = self.search
+        states = search.stats.expanded - self._expanded
+        # A model can have thousands of tiny levels, and collecting the counters is slow.
+        if 0 <= states < search.expander.main.block_size:
+            return self.total
+        self._expanded = search.stats.expanded
+        if states > 0:
+            # Both counts include the symmetric copies of a state.
+            fan_out = search.generated / sum(search.level_sizes)
+            self.total += work_of_steps(search.kernel, states, states * fan_out)
+            if search.canonicalizer is not None:
+                words = min(search.kernel.layout.words, MAX_CANONICAL_WORDS)
+                self.total += states * fan_out * (PER_CANONICAL_FORM + PER_CANONICAL_WORD * words)
+        return self.total
