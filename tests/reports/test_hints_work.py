@@ -82,7 +82,6 @@ TRANSACTION = """
         return self.items.filter(stock=0).exists()
 """
 UNFAIR = {
-    "a bound leaves it open": (COUNTER.format(kind="eventually_always", goal=0), "inconclusive"),
     "true before the bound": (COUNTER.format(kind="eventually", goal=1), "holds"),
     "an entry of the list": (BLINKING, "holds"),
     "the tick of a timer": (TIMER, "holds"),
@@ -106,9 +105,14 @@ def apply_fairness_hint(body, hint):
 @pytest.mark.parametrize(("body", "expected"), UNFAIR.values(), ids=UNFAIR)
 def test_a_fairness_hint_predicts_the_verdict(body, expected, load):
     hint = verdict_of(load(body)).trace.reasons[-1]
-    assert hint.endswith("it would hold") if expected == "holds" else "would be inconclusive" in hint
+    assert hint.endswith("it would hold")
     [goal] = check(find_model(load(apply_fairness_hint(body, hint)))).properties
     assert goal.verdict.name == expected
+
+
+def test_fairness_that_would_leave_the_verdict_open_is_not_suggested(load):
+    reasons = verdict_of(load(COUNTER.format(kind="eventually_always", goal=0))).trace.reasons
+    assert not any(reason.startswith("with ") for reason in reasons)
 
 
 def test_fairness_is_not_suggested_for_injected_fault_action(load, quorate):

@@ -172,7 +172,7 @@ def test_objects_survive_optimization():
         program.optimize()
         for amount in range(9):
             account.deposit(amount)
-        assert (account.balance, account.history) == (37, [7, 1, *range(9)])
+        assert (account.balance, list(account.history)) == (37, [7, 1, *range(9)])
 
 
 @pytest.mark.parametrize(

@@ -452,6 +452,7 @@ def test_options_are_forwarded_to_check(quorate, models, monkeypatch, holding):
         "max_states": 1000, "max_depth": 5, "max_time": 120, "max_memory": 2**30,
         "along": "count", "keep_going": True, "deadlock": True, "properties": ("full",), "z3_time": 60, "audit": True,
         "reduce": False,
+        "strategy": "exact",
         "threads": 2, "symmetry": False, "store": Path("levels"), "resume": True, "executor": None,
     }  # fmt: skip
 

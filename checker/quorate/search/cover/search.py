@@ -64,7 +64,7 @@ class CoveringSearch:
         self.initial = initial
         self.layout = CoverLayout(plan, _generators(nodes))
         self._cache_dir = cache_dir
-        self._poll = poll
+        self.poll = poll
         self._on_growth = on_growth
         source = SystemSource(emit_model_code, self.layout.system, self.layout.shapes)
         self._compile = functools.partial(compile_module, source, cache_dir, unroll=False)
@@ -75,7 +75,7 @@ class CoveringSearch:
 
     def _start(self, message_room: int) -> None:
         functions: list[Any] = [self._code.address(name) for name in FUNCTION_NAMES]
-        code = ModelCode(self.layout.local.words, len(self.layout.swaps), _PollPacer(self._poll), *functions)
+        code = ModelCode(self.layout.local.words, len(self.layout.swaps), _PollPacer(self.poll), *functions)
         self.program = NativeProgram(self.entry_points, self._cache_dir)
         room = min(message_room, self._max_room)
         self.engine = self.program.copy(self.layout.new_engine(code, room))
@@ -86,7 +86,7 @@ class CoveringSearch:
         while True:
             try:
                 for state in () if self.engine.round else self.initial:
-                    self._poll()
+                    self.poll()
                     self.engine.add_initial(*self._arguments(state))
                 return self.engine.run(max_stored, work)
             except TooManyMessagesError:

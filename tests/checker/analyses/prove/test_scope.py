@@ -36,7 +36,6 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.data.reasons.unproved import PossibleCti
-from quorate.data.verdict import Violated
 from quorate.language.types import SeqType, Type
 from quorate_reports.text.proof_scope import format_full_scope
 
@@ -506,7 +505,8 @@ class HidesNodeType(PairOfMarks):
 
 
 def test_two_node_types_of_one_name_have_no_parameterized_proof():
-    assert isinstance(quorate.check(HidesNodeType(nodes=1, threshold=50)).verdict, Violated)
+    with pytest.raises(quorate.LoadError, match="Q029"):
+        quorate.check(HidesNodeType(nodes=1, threshold=50))
     result = quorate.prove(HidesNodeType, unbounded=["nodes", "threshold"], workers=1)
     assert not result
     assert "two node types" in result.refused[0].message

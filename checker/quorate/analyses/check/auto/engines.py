@@ -16,7 +16,7 @@ from quorate.analyses.check.partial_graph import search_partial_graph
 from quorate.analyses.simulate.random_search import RandomWalkSearch
 from quorate.analyses.simulate.shrink import shrink_failure
 from quorate.analyses.simulate.simulate import DEFAULT_DEPTH
-from quorate.analyses.simulate.walks import WalkBlock
+from quorate.analyses.simulate.walks import WalkBlock, Walker
 from quorate.data.errors import UsageError
 from quorate.data.reasons.inconclusive import MayNotComeToRest
 from quorate.data.results import PropertyResult, SideMethod
@@ -139,6 +139,10 @@ class _WalkEngine(SideEngine):
     work = 0.05 * SECOND
 
     @cached_property
+    def walker(self) -> Walker:
+        return Walker(self.exact.kernel, SEED, DEFAULT_DEPTH, deadlock=self.exact.options.deadlock)
+
+    @cached_property
     def search(self) -> RandomWalkSearch:
         exact = self.exact
         options = SearchOptions(exact.options.limits, exact.options.interrupted, exact.options.deadlock, threads=1)
@@ -154,7 +158,7 @@ class _WalkEngine(SideEngine):
     def _advance(self) -> None:
         exact = self.exact
         search = self.search
-        results = search.tracer.run_block(
+        results = self.walker.run_block(
             WalkBlock(search.first_walk, WALKS_PER_TURN, search.initial), search.interrupted
         )
         self.work += work_of_steps(exact.kernel, WALKS_PER_TURN + sum(results.taken), sum(results.counts[1::2]))

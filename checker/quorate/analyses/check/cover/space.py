@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from quorate.analyses.check.cover import second_opinion
-from quorate.analyses.check.cover.traces import CoverTraces
+from quorate.analyses.check.cover.traces import CoverTraces, record_counts
 from quorate.codegen.kernel import Kernel
 from quorate.compiler.check_declarations import declaration_span
 from quorate.data.covering import Covering
@@ -77,7 +77,7 @@ class CoveredSpace(BreadthFirstSearch):
 
         plan = local_graph_plan(self.model, self.kernel.system)
         search = LocalGraphSearch(plan, self.initial, (), self.kernel.cache_dir, self.poll, self._check_growth)
-        return CoverLiveness(self, search)
+        return CoverLiveness(self.model, self.temporal, self, search)
 
     def run(self) -> None:
         if self.is_concluded:
@@ -152,14 +152,9 @@ class CoveredSpace(BreadthFirstSearch):
     def work(self) -> int:
         return sum(search.work for search in self.searches)
 
-    def record_counts(self, fired: Sequence[int], pruned: Sequence[int], dropped: Sequence[int]) -> None:
-        self.stats.enabled = self.stats.generated = list(fired)
-        self.stats.cuts = list(pruned)
-        self.stats.dropped = [before + now for before, now in zip(self.dropped, dropped, strict=True)]
-
     def _record_engine_counts(self) -> None:
         engine = self.cover.engine
-        self.record_counts(engine.moves.fired, engine.moves.pruned, engine.log.dropped)
+        record_counts(self, engine.moves.fired, engine.moves.pruned, engine.log.dropped)
 
     def conclude(self, stopped: Inconclusive | None) -> None:
         """Fill in `stats`, and get a second opinion on a complete search."""
@@ -259,7 +254,7 @@ class CoveredSpace(BreadthFirstSearch):
             tallies=tuple(map(plan.name, plan.tallies)),
             dead_fields=tuple(dict.fromkeys(plan.name(rule.cell) for rule in plan.dead_fields)),
             needless_capacities=needless_capacities(self.model),
-            confirmed=self.confirmed,
+            confirmed=self.confirmed + (self.liveness.confirmed if self.liveness else 0),
             is_shortest=self.traces.is_shortest and not self._violates_liveness,
         )
         suspicions = tuple(

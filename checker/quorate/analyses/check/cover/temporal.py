@@ -10,9 +10,9 @@ from collections.abc import Generator, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import groupby
-from typing import TYPE_CHECKING
 
 from quorate.analyses.check.cover.second_opinion import CoverAuditor
+from quorate.analyses.check.cover.traces import record_counts
 from quorate.analyses.simulate.walks import WalkResults
 from quorate.compiler import ir
 from quorate.compiler.check_declarations import declaration_span
@@ -28,6 +28,7 @@ from quorate.language.properties.base import Property
 from quorate.language.properties.ltl import propositional_premise
 from quorate.language.state import State
 from quorate.language.transform.generated_steps import step_label
+from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.cover.convergence.local_graph import ALWAYS, FIRST_CONDITION, NEVER
 from quorate.search.cover.convergence.search import LocalGraphSearch
 from quorate.search.cover.engine.model_code import FIRST_SITE, TRUE
@@ -35,10 +36,6 @@ from quorate.search.cover.plan import CoverPlan
 from quorate.search.cover.replay import FindingReplayer
 from quorate.search.liveness.run_replay import RunReplay
 from quorate.search.verdicts import collect_cuts
-
-if TYPE_CHECKING:
-    from quorate.analyses.check.cover.space import CoveredSpace
-
 
 WALK_STRIDE = 7
 """A state of a gossip protocol has hundreds of messages, so checking each would take longer than the search."""
@@ -57,12 +54,16 @@ def local_graph_plan(model: Model, system: ir.System) -> CoverPlan:
 class CoverLiveness:
     """A checker that fills in `space.decided`, in turns with the safety search of that space."""
 
-    def __init__(self, space: CoveredSpace, search: LocalGraphSearch) -> None:
-        self.model = space.model
+    def __init__(
+        self, model: Model, temporal: Sequence[Property], space: BreadthFirstSearch, search: LocalGraphSearch
+    ) -> None:
+        self.model = model
+        self.temporal = temporal
         self.space = space
         self.search = search
         # A run at rest takes no step at all, so the strength and the groups of fairness make no difference.
         self.fair_actions = {name for spec in self.model._meta.fairness for name in spec.actions}
+        self.confirmed = 0
         self.is_built = False
         self.stands_alone = False
         """True if it is known without the safety search that no step fails, and which actions and bounds occur."""
@@ -71,16 +72,16 @@ class CoverLiveness:
     def _run(self) -> Iterator[None]:
         space = self.space
         yield from self.search.build_graph(self.fair_actions)
-        space.confirmed, walks = CoverAuditor(space, self.search, space.poll).walk(WALK_STRIDE)
+        self.confirmed, walks = CoverAuditor(space, self.search, self.search.poll).walk(WALK_STRIDE)
         self.is_built = True
         self.stands_alone = self._is_confirmed_by(walks)
         yield
-        if not space.is_complete:
+        if not space.is_fully_expanded:
             assert self.stands_alone
-            space.record_counts(walks.counts[1::2], walks.cuts, walks.dropped)
+            record_counts(space, walks.counts[1::2], walks.cuts, walks.dropped)
         self.cuts = collect_cuts(self.model, space.kernel, space, space.initial_cuts)
         first = 0
-        for prop in space.temporal:
+        for prop in self.temporal:
             space.decided[prop.name] = yield from self._decide(prop, range(first, first + len(prop.conditions)))
             first += len(prop.conditions)
 

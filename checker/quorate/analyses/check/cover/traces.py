@@ -149,5 +149,13 @@ class CoverTraces:
         raise refusal(f"{name}, a goal that raises an error in some states", site.span)
 
 
+def record_counts(
+    space: BreadthFirstSearch, fired: Sequence[int], pruned: Sequence[int], dropped: Sequence[int]
+) -> None:
+    space.stats.enabled = space.stats.generated = list(fired)
+    space.stats.cuts = list(pruned)
+    space.stats.dropped = [before + now for before, now in zip(space.dropped, dropped, strict=True)]
+
+
 def _identity(violation: Violation) -> tuple[str, int | None]:
     return violation.kind, violation.property

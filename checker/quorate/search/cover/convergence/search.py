@@ -48,7 +48,7 @@ class LocalGraphSearch(CoveringSearch):
     def _add_roots(self) -> None:
         engine = self.engine
         for state in self.initial:
-            self._poll()
+            self.poll()
             engine.add_initial(*self._arguments(state))
         for initial in engine.initial:
             self.graph.add_root(initial.state)
