@@ -500,10 +500,10 @@ LINKS = """
         ("duplicates=False, capacity=room", "message", 3),
     ],
 )
-def test_a_full_network_gives_the_condition_to_write(load, options, message, states):
+def test_a_full_network_gives_the_keyword_to_write(load, options, message, states):
     source = program(LINKS.replace("OPTIONS", options).replace("MESSAGE", message))
-    bound = re.search(r"within\(.*\)", check(load(source)).trace.fault.message)[0]
-    result = check(load(source.replace("pass", bound, 1)))
+    bound = re.search(r'when_full="\w+"', check(load(source)).trace.fault.message)[0]
+    result = check(load(source.replace(options, f"{options}, {bound}")))
     assert (result.verdict.name, result.states.distinct) == ("holds within bounds", states)
     assert result.python_warnings == ()
 

@@ -176,8 +176,8 @@ def test_mend_refuses_what_no_source_edit_can_repair(body, name, is_accepted, lo
 
 def test_hint_fixes_network_overflow(load):
     message = verdict_of(load(FLOOD)).trace.fault.message
-    bound = re.search("larger capacity=, or bound the search with (.*) above the send", message)[1]
-    bounded = FLOOD.replace("self.network.send", f"{bound}; self.network.send")
+    bound = re.search("larger capacity=, or add (.*) to the Network", message)[1]
+    bounded = FLOOD.replace("capacity=", f"{bound}, capacity=")
     assert verdict_of(load(bounded)).name == "holds within bounds"
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from quorate.data.errors import ParameterError, Span
 from quorate.language.actions import StepPruned, within
-from quorate.language.networks import Network
+from quorate.language.networks import Network, QueueFull
 from quorate.language.reserved_names import error_at
 from quorate.language.source.locations import exception_span, find_declaration
 from quorate.language.state import State
@@ -47,6 +47,8 @@ class DeliveryPending(StepPruned):
 
 def guard_span(stop: Exception) -> Span | None:
     """Return the source of the guard or bound that raised `stop`."""
+    if isinstance(stop, QueueFull) and stop.span is not None:
+        return stop.span
     return stop.bound.span if isinstance(stop, DeliveryPending) else exception_span(stop)
 
 

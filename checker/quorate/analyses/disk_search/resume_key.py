@@ -15,6 +15,7 @@ from quorate.analyses.corrections import correction_names
 from quorate.codegen.packing.layout import state_layout
 from quorate.compiler import ir
 from quorate.compiler.fingerprint import Fingerprinter, canonical_type
+from quorate.language.capacity_bounds import capacity_bounds
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 
@@ -42,6 +43,7 @@ def compute_resume_key(
         # The bound `late=` guards the action, but is not in its source.
         bound = model._meta.late_bound
         guards = [f"late={bound.limit}"] if bound is not None and action.message is None else []
+        guards += [f"{network} prunes" for network in capacity_bounds(model)]
         return " ".join([body, *domains, *guards])
 
     def property_fingerprints(props: Sequence[Property]) -> list[list[str]]:

@@ -12,9 +12,9 @@ from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, map_children, walk_ir
 from quorate.compiler.lowering.conversion import conversion_operand
 from quorate.compiler.search_loops import as_search
-from quorate.compiler.speculation_safety import may_fail
+from quorate.compiler.speculation_safety import may_fail, node_may_fail
 from quorate.data.reasons.symmetry import AsymmetryKind
-from quorate.language.types import IntType, RecordType, SeqType, Type, UnionType
+from quorate.language.types import BagType, IntType, NetworkType, RecordType, SeqType, Type, UnionType
 
 COMMUTATIVE_OPERATORS = ("add", "union", "intersection", "bitor", "bitand", "bitxor", "min2", "max2", "and", "or")
 """The operators with which a loop can accumulate a result in any order."""
@@ -33,6 +33,7 @@ class LoopOrder:
         assigned = Counter(n.slot for n in self.body if isinstance(n, ir.Assign))
         self.definitions = {n.slot: n.value for n in self.body if isinstance(n, ir.Assign) and assigned[n.slot] == 1}
         self.varying_slots = {*assigned, loop.slot, *(n.slot for n in self.body if isinstance(n, ir.For | ir.Loop))}
+        self.guarded_insertions = set(map(id, _guarded_insertions(loop)))
 
     def order_dependence(self, multisets: Container[int] = (), skipped: Iterable[ir.Expr] = ()) -> AsymmetryKind | None:
         """Return the reason why the iteration order may matter, or None if it cannot.
@@ -45,7 +46,7 @@ class LoopOrder:
             search = as_search(self.loop, self._escaping_locals())
             is_search = search is not None and search.as_quantifier() is not None
             return None if is_search and not self.may_fail(self.loop.body) else "ends early"
-        if len(self._abort_outcomes(self.loop.body, self._leading_condition(self.loop.body))) > 1:
+        if len(self._competing_outcomes(self.loop.body)) > 1:
             return "ends differ"
         if not all(slot in multisets or self._is_accumulator(slot) for slot in self._escaping_locals()):
             return "keeps"
@@ -55,33 +56,55 @@ class LoopOrder:
             return "same place"
         return None
 
-    def _abort_outcomes(self, code: Any, holds: ir.Expr | None = None) -> set[Any]:
-        """Return the distinct ways in which some code can abort the step if the condition `holds` is true: a guard, a
-        bound or a runtime error."""
+    def _abort_outcomes(self, code: Any, holds: Container[ir.Expr] = ()) -> set[Any]:
+        """Return the distinct ways in which some code can abort the step if the conditions `holds` are true: a guard,
+        a bound or a runtime error."""
         nodes = list(walk_ir(code))
-        guards = [node for node in nodes if isinstance(node, ir.Guard) and node.condition != holds]
+        guards = [node for node in nodes if isinstance(node, ir.Guard) and node.condition not in holds]
         outcomes = {guard.site if guard.kind == "within" else guard.kind for guard in guards}
-        fails = self.may_fail(code) or any(isinstance(n, ir.Target) and self._indexes_sequence(n) for n in nodes)
+        fails = self._may_fault(code) or any(isinstance(n, ir.Target) and self._indexes_sequence(n) for n in nodes)
         return (outcomes - {"assert"}) | ({"fault"} if fails or "assert" in outcomes else set())
 
-    def _leading_condition(self, body: Sequence[ir.Statement]) -> ir.Expr | None:
-        """Return the local that a guard tests before every other abort, if it has one value throughout the loop.
+    def _may_fault(self, code: Any) -> bool:
+        """Like `may_fail`, except that an insertion cannot overflow after a guard has found room for it."""
+        if id(code) in self.guarded_insertions:
+            return self.may_fail((code.target, code.arguments))
+        if self.guarded_insertions and isinstance(code, tuple | ir.Branch | ir.Block | ir.For):
+            return any(map(self._may_fault, child_nodes(code)))
+        return self.may_fail(code)
 
-        If it is false, only this guard can abort the step, so the analysis may assume that it is true. The bound
-        `late=` puts such a guard before each `send`.
+    def _competing_outcomes(self, body: Sequence[ir.Statement], holds: tuple[ir.Expr, ...] = ()) -> set[Any]:
+        """Return the ways to abort the step among which the iteration order may decide.
+
+        This omits each check that precedes all remaining aborts and has the same result in every iteration. If it
+        fails, no iteration gets past it, so only it can abort the step. Otherwise it never does. Examples are the guard
+        that `late=` puts before a `send`, and the range check of a message field that is the same for all receivers.
         """
-        match list(itertools.dropwhile(lambda statement: not self._abort_outcomes(statement), body)):
-            case [ir.Guard(_, ir.Local() as flag), *_] if flag.slot not in self.varying_slots:
-                return flag
-            case [ir.Branch(condition, inner, ())] if not self._abort_outcomes(condition):
-                return self._leading_condition(inner)
-            case [ir.Block(_, inner)]:
-                return self._leading_condition(inner)
-        return None
+        remaining = tuple(itertools.dropwhile(lambda statement: not self._abort_outcomes(statement, holds), body))
+        match remaining:
+            case [ir.Guard(_, ir.Local() as flag), *rest] if flag.slot not in self.varying_slots:
+                return self._competing_outcomes(rest, (*holds, flag))
+            case [ir.Assign(_, value), *rest] if self._aborts_uniformly(value):
+                return self._competing_outcomes(rest, holds)
+            case [ir.Branch(condition, inner, ()), *rest] if not self._abort_outcomes((condition, *rest)):
+                return self._competing_outcomes(inner, holds)
+            case [ir.Block(_, inner), *rest] if not self._abort_outcomes(tuple(rest)):
+                return self._competing_outcomes(inner, holds)
+        return self._abort_outcomes(remaining, holds)
+
+    def _aborts_uniformly(self, value: ir.Expr) -> bool:
+        """Return True if evaluating an expression aborts the step in the same way in every iteration, or in none."""
+        match value:
+            case ir.Make(_, fields):
+                return all(map(self._aborts_uniformly, fields))
+            case ir.Convert(_, inner) if not node_may_fail(value):
+                return self._aborts_uniformly(inner)
+        return not self._is_loop_variant(value) or not self._abort_outcomes(value)
 
     def _indexes_sequence(self, target: ir.Target) -> bool:
         """Return True if an assignment target indexes a sequence, which can fail with an index out of range."""
         kind: Any = self.variables[target.variable][1]
+        kind = kind.contents if isinstance(kind, NetworkType) else kind
         for step in target.path:
             if isinstance(kind, SeqType):
                 return True
@@ -198,6 +221,9 @@ class LoopOrder:
         updates = [node for node in self.body if isinstance(node, ir.Update) and node.target.variable == variable]
         stores = [node for node in self.body if isinstance(node, ir.Store) and node.target.variable == variable]
         if updates:
+            # If every addition tests for room, some test fails exactly if the total does not fit, in any order.
+            if all(id(node) in self.guarded_insertions for node in updates):
+                reads -= len(updates)
             return not stores and not reads and {node.operator for node in updates} in ({"add"}, {"discard"})
         if not reads:
             return len({node.value for node in stores}) == 1 and not self._is_loop_variant(stores[0].value)
@@ -211,6 +237,22 @@ class LoopOrder:
             or (isinstance(node, ir.Variable) and node.index in written)
             for node in walk_ir(value)
         )
+
+
+def _guarded_insertions(loop: ir.For) -> Iterator[ir.Update]:
+    """Yield each insertion into a bag or sequence `x` that directly follows `within(len(x) < capacity)`."""
+    blocks = [node.body for node in walk_ir(loop) if isinstance(node, ir.For | ir.Block)]
+    blocks += [arm for node in walk_ir(loop) if isinstance(node, ir.Branch) for arm in (node.then, node.otherwise)]
+    for pair in itertools.chain.from_iterable(map(itertools.pairwise, blocks)):
+        match pair:
+            case (
+                ir.Guard(
+                    "within", ir.Operate(_, "lt", (ir.Operate(_, "len", (queue,)), ir.Const(source=None) as limit))
+                ),
+                ir.Update(target, "add" | "append") as update,
+            ) if isinstance(queue.type, BagType | SeqType):
+                if limit.value == queue.type.max_elements and _reads_target(target, queue):
+                    yield update
 
 
 def excluded_values(condition: ir.Expr, slot: int, truth: bool) -> Iterator[ir.Expr]:

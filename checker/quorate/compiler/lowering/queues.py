@@ -1,16 +1,18 @@
-"""Lowering of the accesses to one queue of a FIFO network, including those that `duplicates=True` adds."""
+"""Lowering of the accesses to one queue of a FIFO network, and of the bounds on a send to a queue or bag."""
 
 from __future__ import annotations
 
 import ast
+from dataclasses import replace
 
 from quorate.compiler import ir
 from quorate.compiler.lowering.coercion import BOOL
 from quorate.compiler.lowering.collections import length_of
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import has_type
-from quorate.compiler.lowering.values import convert, lower_value
-from quorate.language.networks import DuplicatingNetworkType
+from quorate.compiler.lowering.late_messages import guard_send
+from quorate.compiler.lowering.values import convert, hoist, lower_value
+from quorate.language.networks import PruningNetworkType
 from quorate.language.types import IntType, MapType, NetworkType, RecordType, SeqType, UnionType
 
 
@@ -25,15 +27,21 @@ def queue_of(ctx: LoweringContext, message: ir.Expr, network: ir.Target, kind: N
     return ir.Target(contents.value_type, network.variable, ((link, ctx.new_site("key", node)),))
 
 
-def capacity_bound(ctx: LoweringContext, kind: NetworkType, queue: ir.Target, node: ast.AST) -> tuple[ir.Guard, ...]:
-    """Return the guard that prunes a send to a full queue, or none if such a send is an error."""
-    if not isinstance(kind, DuplicatingNetworkType):
-        return ()
-    assert isinstance(queue.type, SeqType)
-    capacity = queue.type.max_len
-    limit = ir.Const(IntType(capacity, capacity), capacity)
-    has_room = ir.Operate(BOOL, "lt", (length_of(ctx, _read_queue(kind, queue)), limit))
-    return (ir.Guard("within", has_room, ctx.new_site("within", node, is_written=False)),)
+def bounded_send(ctx: LoweringContext, kind: NetworkType, send: ir.Update, node: ast.AST) -> tuple[ir.Statement, ...]:
+    """Return a send with the guards of `late=` and of a capacity that prunes."""
+    if not isinstance(kind, PruningNetworkType):
+        return guard_send(ctx, send)
+    prelude: list[ir.Assign] = []
+    if kind.capacity_span is None:
+        site = ctx.new_site("within", node, is_written=False)
+    else:
+        # A faulty message fails even if the network is full.
+        send = replace(send, arguments=(hoist(ctx, send.arguments[0], prelude),))
+        site = ctx.shared_site(ir.Site("within", kind.capacity_span, is_written=False))
+    *guards, update = guard_send(ctx, send)
+    limit = ir.Const(IntType(kind.capacity, kind.capacity), kind.capacity)
+    has_room = ir.Operate(BOOL, "lt", (length_of(ctx, _read_queue(kind, send.target)), limit))
+    return *prelude, *guards, ir.Guard("within", has_room, site), update
 
 
 def lower_put_back(ctx: LoweringContext, kind: NetworkType, network: ir.Target, node: ast.Call) -> list[ir.Statement]:
@@ -58,6 +66,8 @@ def _prepend(ctx: LoweringContext, message: ir.Expr, network: ir.Target, kind: N
 
 
 def _read_queue(kind: NetworkType, queue: ir.Target) -> ir.Expr:
+    if kind.form == "bag":
+        return ir.Variable(kind.contents, queue.variable)
     [step] = queue.path
     assert not isinstance(step, str)
     return ir.Index(queue.type, ir.Variable(kind.contents, queue.variable), *step)

@@ -179,6 +179,8 @@ def _explain_guard(stop: BaseException) -> Reason:
     """Explain the false condition of the `require` or `within` that raised `stop`."""
     if isinstance(stop, DeliveryPending):
         return Reason(f"len(self.{stop.bound.network}) <= {stop.bound.limit}", "late= requires a delivery first")
+    if isinstance(stop, QueueFull) and stop.span is not None:
+        return Reason("room in the network", 'with when_full="prune", capacity= bounds the search')
     if isinstance(stop, QueueFull):
         return Reason("the queue is full", "with duplicates=True, capacity= bounds the search")
     for frame, span in _model_frames(stop):

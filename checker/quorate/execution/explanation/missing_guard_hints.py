@@ -9,10 +9,8 @@ import re
 from contextlib import suppress
 
 from quorate.data.trace import Fault
-from quorate.language.hints.size_hints import link_length
 from quorate.language.model import Model
 from quorate.language.networks import Network
-from quorate.language.params import evaluate_constant
 from quorate.language.transform.generated_steps import transaction_steps
 from quorate.language.types import IntType, MapType, NetworkType, RecordType, SeqType, Type
 from quorate.language.types.networks import NETWORK_FULL
@@ -49,8 +47,8 @@ def with_hint(fault: Fault, model: Model) -> Fault:
     return dataclasses.replace(fault, message=f"{fault.message}: {hint}")
 
 
-def full_network_hint(model: Model, name: str, room_condition: str = "...") -> str:
-    """Suggest a fix for an overflow of the network `name`. `room_condition` holds if the message fits."""
+def full_network_hint(model: Model, name: str) -> str:
+    """Suggest a fix for an overflow of the network `name`."""
     declared = model._declared[name]
     kind = model._meta.variables[name]
     assert isinstance(declared, Network)
@@ -60,40 +58,25 @@ def full_network_hint(model: Model, name: str, room_condition: str = "...") -> s
     if kind.form == "set":
         # A bound on its length would limit the messages of a whole run, and so hide bugs.
         return "declare a larger capacity=, since this network keeps every message"
-    return f"declare a larger capacity=, or bound the search with within({room_condition}) above the send"
+    if declared._may_be_set:
+        return "declare a larger capacity="
+    return 'declare a larger capacity=, or add when_full="prune" to the Network to bound the search'
 
 
 def _hint_for_failed_send(fault: Fault, model: Model) -> str:
     """Return the hint for the network that the failing `send` names, or else one that suits every bounded network."""
     with suppress(SyntaxError):
         match ast.parse("" if fault.span is None else fault.span.text()).body:
-            case [ast.Expr(ast.Call(ast.Attribute(ast.Attribute(_, name) as network, "send"), [message]))]:
-                kind = _location_type(network, model)
+            case [ast.Expr(ast.Call(ast.Attribute(ast.Attribute(_, name) as network, "send")))]:
                 capacity = getattr(model._declared.get(name), "capacity", None)
-                if isinstance(kind, NetworkType) and capacity is not None:
-                    is_named = hasattr(type(model), getattr(capacity, "name", None) or "")
-                    value = evaluate_constant(capacity, model._meta.parameters_in_use)
-                    limit = f"self.{capacity.name}" if is_named else value
-                    occupancy = _occupancy(model, ast.unparse(network), kind, message)
-                    return full_network_hint(model, name, f"{occupancy} < {limit}")
+                if isinstance(_location_type(network, model), NetworkType) and capacity is not None:
+                    return full_network_hint(model, name)
     hints = {
         full_network_hint(model, name)
         for name, declared in model._declared.items()
         if isinstance(declared, Network) and declared.capacity is not None
     }
     return hints.pop() if len(hints) == 1 else "declare a larger capacity="
-
-
-def _occupancy(model: Model, network: str, kind: NetworkType, message: ast.expr) -> str:
-    """Return the source of the number of messages that share a capacity with `message`, or of a larger number."""
-    constructor = ast.unparse(message).partition("(")[0].rpartition(".")[2]
-    candidates = [option for option in kind.messages if option.name == constructor] or kind.messages
-    if kind.form != "fifo" or len(links := set(map(kind.link_type, candidates))) > 1:
-        return f"len({network})"
-    fields = {keyword.arg: ast.unparse(keyword.value) for keyword in getattr(message, "keywords", ())}
-    ends = (fields.get(end, f"{ast.unparse(message)}.{end}") for end in ("src", "dst"))
-    on_link = [option for option in kind.messages if kind.link_type(option) in links]
-    return link_length(type(model), network, on_link, *ends)
 
 
 def _suggest_guard(fault: Fault, model: Model) -> str:

@@ -10,6 +10,7 @@ from typing import Any
 from quorate.data.errors import DeclarationError, LoadError, ParameterError
 from quorate.language import versions
 from quorate.language.actions import Action, ActionDeclaration
+from quorate.language.capacity_bounds import locate_capacity_bounds
 from quorate.language.code_analysis.overrides import rebind_fairness
 from quorate.language.collections import MissingCapacityError
 from quorate.language.construction.argument_ranges import disambiguate_ranges
@@ -42,6 +43,7 @@ def resolve_declarations(model: Any, resolver: Resolver) -> None:
     meta.types = _resolve_types(model, resolver)
     meta.variables = _select_variables(model)
     check_loss_overrides(model)
+    locate_capacity_bounds(model)
     meta.late_bound = resolve_late_bound(model)
     attributes["_object_findings"] = ObjectFindings()
     attributes["_interpreter"] = Interpreter(model)

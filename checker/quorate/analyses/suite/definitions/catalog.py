@@ -9,6 +9,7 @@ from types import FunctionType
 from quorate.analyses.suite.claims import Fingerprinted
 from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.data.proof_results import ProofBound
+from quorate.language.capacity_bounds import capacity_bounds
 
 
 def property_fingerprints(source: ModelSource, names: Iterable[str]) -> dict[str, Fingerprinted]:
@@ -42,6 +43,10 @@ def bound_fingerprints(
     if late is not None and (restricting is None or late.span.line in lines):
         limit = source.member(late.network)[0].late
         bounds.append(source.fingerprint(f"the bound late={limit}", ("late", limit)))
+    for name, span in capacity_bounds(source.model).items():
+        if restricting is None or span.line in lines:
+            capacity = source.member(name)[0].capacity
+            bounds.append(source.fingerprint(f"the bound capacity={capacity} of {name}", ("capacity", name, capacity)))
     # Some bounds, such as those of timers, exist only in compiled form.
     return tuple(bounds) or (Fingerprinted.of_text("a bound"),)
 
