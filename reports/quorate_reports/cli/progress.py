@@ -1,4 +1,4 @@
-"""Progress reporting on standard error: one updating line on a terminal, and periodic log lines otherwise."""
+"""Progress reporting on standard error: one updating line on a terminal, and ever rarer log lines otherwise."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from quorate_reports.text.wording import format_bytes, format_duration, format_r
 
 LIVE_INTERVAL = 0.1
 PLAIN_INTERVAL = 5.0
+MAX_PLAIN_INTERVAL = 300.0
 ERASE_LINE = "\r\x1b[2K"
 
 
@@ -49,6 +50,7 @@ class ProgressLine(StatusLine):
     def __init__(self, stream: TextIO, *, width: int, clock: Callable[[], float] = time.monotonic) -> None:
         super().__init__(stream, width=width)
         self.clock = clock
+        self.interval = LIVE_INTERVAL if self.is_live else PLAIN_INTERVAL
         # A terminal shows progress immediately; a log gets its first line only if the check is slow.
         self.next_update = clock() + (0 if self.is_live else PLAIN_INTERVAL)
 
@@ -57,14 +59,13 @@ class ProgressLine(StatusLine):
         now = self.clock()
         if now < self.next_update:
             return
-        self.next_update = now + (LIVE_INTERVAL if self.is_live else PLAIN_INTERVAL)
+        self.next_update = now + self.interval
         text = format_progress(progress)
-        if isinstance(progress, Walks):
-            self.show(text)
-        elif self.is_live:
-            self.show("; ".join(filter(None, [text, progress.widest])))
-        else:
-            self.show("\n  ".join(filter(None, [text, progress.busiest, progress.widest])))
+        if not self.is_live:
+            self.interval = min(2 * self.interval, MAX_PLAIN_INTERVAL)
+        elif isinstance(progress, Progress) and progress.widest:
+            text += f"; {progress.widest}"
+        self.show(text)
 
 
 def format_progress(progress: Progress | Walks) -> str:

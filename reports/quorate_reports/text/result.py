@@ -17,7 +17,7 @@ from quorate.data.reasons.advice import (
     describe_note,
 )
 from quorate.data.reasons.inconclusive import OnlySimulated
-from quorate.data.reasons.size_advice import describe_size_advice
+from quorate.data.reasons.size_advice import SizeAdvice, describe_size_advice
 from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import (
@@ -293,7 +293,7 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
     elif result.properties:
         write_property_groups(page, result.properties, verbose=verbose)
     lines = scope_lines(result, page.width - 2)
-    if result.walks is None and isinstance(result.verdict, Inconclusive) and result.advice is None:
+    if result.walks is None and isinstance(result.verdict, Inconclusive):
         # The model cannot shrink a variable that the database generated.
         declared = (growth for growth in result.growth if growth.label == growth.variable)
         largest = max(declared, key=lambda growth: growth.values[-1], default=None)
@@ -309,8 +309,12 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
         write_trace(page, run)
     if result.advice is not None:
         page.blank()
-        for line in describe_size_advice(result.advice).split("\n"):
-            page.line(printable(line), indent=2, hang=0, wraps=not line.startswith(" "))
+        write_size_advice(page, result.advice)
+
+
+def write_size_advice(page: TextPage, advice: SizeAdvice) -> None:
+    for line in describe_size_advice(advice).splitlines():
+        page.line(printable(line), indent=2, hang=0, wraps=not line.startswith(" "))
 
 
 def _write_statistics_line(page: TextPage, result: CheckResult) -> None:

@@ -45,15 +45,15 @@ def test_terminal_progress_is_one_line_that_gets_erased(monkeypatch, snapshot):
 
 
 @pytest.mark.parametrize("is_dumb_terminal", [True, False])
-def test_pipe_or_dumb_terminal_gets_periodic_plain_lines(monkeypatch, snapshot, is_dumb_terminal):
+def test_pipe_or_dumb_terminal_gets_ever_rarer_plain_lines(monkeypatch, snapshot, is_dumb_terminal):
     monkeypatch.setenv("TERM", "dumb")
     stream, clock = (Terminal() if is_dumb_terminal else io.StringIO()), Clock()
     line = ProgressLine(stream, width=40, clock=clock)
-    for _ in range(31):
+    for _ in range(161):
         line(snapshot)
         clock.now += PLAIN_INTERVAL / 10
     line.clear()
-    assert stream.getvalue().count("\n") == 3
+    assert stream.getvalue().count("\n") == 5
     assert "\x1b" not in stream.getvalue()
 
 

@@ -38,7 +38,7 @@ def command_label(suggestion: SuggestedCommand) -> str:
         case "use disk":
             return "Search on disk"
         case "reduce":
-            return "Search a reduced model"
+            return "Search a reduced model (skips unrelated asserts)"
         case "simulate":
             return "Simulate random walks"
         case "simulate along":

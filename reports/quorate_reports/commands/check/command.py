@@ -22,7 +22,7 @@ from quorate.language.transform.generated_steps import declared_variables
 from quorate_reports.cli.error_handling import write_error
 from quorate_reports.cli.options import parameter_hint, shell_command
 from quorate_reports.cli.save_trace import require_report_file
-from quorate_reports.commands.check.next_commands import suggest_next_steps, suggest_reduce
+from quorate_reports.commands.check.next_commands import limit_suggestions, suggest_next_steps, suggest_reduce
 from quorate_reports.commands.check.options import CheckOptions
 from quorate_reports.commands.check.run_check import CheckRun, CheckRunner
 from quorate_reports.commands.check.state_layout import layout_to_data, write_layout
@@ -143,7 +143,8 @@ class CheckCommand:
                 steps += suggest_reduce(run.instance, run.result, options, self.interrupted)
             with self._optional_suggestion():
                 steps += suggest_next_steps(run.instance, run.result, options, run.files)
-            write_check_report(self.page, run.result, files=run.files, notes=notes, next_steps=steps)
+            result, steps = limit_suggestions(run.result, steps)
+            write_check_report(self.page, result, files=run.files, notes=notes, next_steps=steps)
         return run.result.exit_code
 
     def _optional_suggestion(self) -> OptionalStep:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
+from quorate.data.reasons.size_advice import MAX_SUGGESTIONS
 from quorate.data.results import CheckResult
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
@@ -37,6 +38,7 @@ from quorate_reports.cli.options import (
 from quorate_reports.cli.save_trace import DEFAULT_OUT_FOLDER
 from quorate_reports.commands.check.related_checks import suggest_liveness, suggest_suite
 from quorate_reports.commands.check.run_check import selected_properties
+from quorate_reports.commands.check.strategy import chosen_strategy
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -66,7 +68,7 @@ def suggest_next_steps(
             if options.store is not None:
                 return [_suggest_disk_search(options, params, "resume", options.store, "--resume")]
             simulate = shell_command("simulate", _CheckScopeOptions.from_check(options), params)
-            can_simulate = _can_simulate(result, options)
+            can_simulate = _can_simulate(result, options) and chosen_strategy(options, model) != "auto"
             if options.along is not None:
                 return [SuggestedCommand("simulate along", simulate)] if can_simulate else []
             options = replace(options, reduce=False, strategy=None)
@@ -80,6 +82,19 @@ def suggest_next_steps(
             return steps
     liveness = suggest_liveness(type(model), options.model)
     return [*liveness, *(suggest_suite(type(model), options.model) or _suggest_larger_check(model, result, options))]
+
+
+def limit_suggestions(result: CheckResult, steps: list[SuggestedCommand]) -> tuple[CheckResult, list[SuggestedCommand]]:
+    """Keep the best edits and commands for an unfinished search: the first edit, then the commands that can finish
+    the same search, then other edits, and last the commands that sample it."""
+    if not isinstance(result.verdict, Inconclusive):
+        return result, steps
+    if result.advice is None:
+        return result, steps[:MAX_SUGGESTIONS]
+    exhaustive = sum(step.goal in ("reduce", "resume", "use disk") for step in steps)
+    edits = result.advice.edits[: max(1, MAX_SUGGESTIONS - exhaustive)]
+    steps = sorted(steps, key=lambda step: step.goal != "resume")
+    return replace(result, advice=replace(result.advice, edits=edits)), steps[: MAX_SUGGESTIONS - len(edits)]
 
 
 def _can_simulate(result: CheckResult, options: CheckOptions) -> bool:
@@ -119,7 +134,7 @@ def suggest_reduce(
         return []
     if reducible != selected:
         options = replace(options, only=tuple(prop.name for prop in reducible if prop.kind != "reachable"))
-    command = shell_command("check", replace(options, reduce=True), _nondefault_parameters(model))
+    command = shell_command("check", replace(options, reduce=True, strategy=None), _nondefault_parameters(model))
     return [SuggestedCommand("reduce", command)]
 
 

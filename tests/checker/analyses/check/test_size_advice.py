@@ -10,16 +10,14 @@ from pathlib import Path
 import pytest
 
 from quorate import check
-from quorate.analyses.check.size_advice.message_patterns import find_message_pattern
+from quorate.analyses.check.size_advice.advise import advise_on_size
 from quorate.compiler.build import ModelBuild
-from quorate.data.reasons.size_advice import GUIDE, RecordedSenders, RetainedMessages, describe_size_advice
-from quorate.data.results import Growth
+from quorate.data.reasons.size_advice import GUIDE, DefaultNetwork, LateMessages, LowerBounds
 from quorate.language.loading.finder import find_model
 
 pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[4]
-CORPUS = ROOT / "tests/corpus/repaired"
 PREAMBLE = "from quorate import *\n"
 
 
@@ -48,93 +46,68 @@ def example(heading):
     return before, after, [int(count.replace(",", "")) for count in counts]
 
 
-GREETING = example("Count messages in the network")
 REPLICATION = example("Limit late messages")
 INVARIANT = "\n    @invariant\n    def holds(self):\n        return {}\n"
 
 
-@pytest.mark.parametrize(
-    ("versions", "kind", "anchor"),
-    [
-        (GREETING, RecordedSenders, "count-messages-in-the-network"),
-        (REPLICATION, RetainedMessages, "limit-late-messages"),
-    ],
-    ids=["senders", "late"],
-)
-def test_the_manual_applies_the_advice_and_has_the_true_counts(load, versions, kind, anchor):
-    before, after, counts = versions
+def test_the_manual_applies_the_advice_and_has_the_true_counts(load):
+    before, after, counts = REPLICATION
     models = [load(source + INVARIANT.format("True")) for source in (before, after)]
     stopped = check(models[0], max_states=2000)
-    advice = stopped.advice
-    assert isinstance(advice, kind)
-    assert (advice.count if kind is RecordedSenders else advice.declaration) in after
-    assert f"{GUIDE}#{anchor}" in str(stopped)
+    assert stopped.advice.edits[0].declaration in after
+    assert f"{GUIDE}#limit-late-messages" in str(stopped)
     assert [check(model).assert_holds().states.distinct for model in models] == counts
-    assert check(models[1], max_states=20).advice is None
+    assert not check(models[1], max_states=20).advice.edits
 
 
-def pattern_in(model):
-    """Return the pattern that is reported if all variables have equally many values."""
+def edits_of(model):
     build = ModelBuild(model)
-    return find_message_pattern(build, [Growth(name, (1,), (9,), (9,)) for name in build.model._meta.variables])
+    advice = advise_on_size(build, build.model._meta.model_properties())
+    return {type(item): item for item in advice.edits} if advice else {}
 
 
-FORGET = "\n    @action(p=Peer)\n    def forget(self, p):\n        {}\n"
-COUNT = "len(self.heard[p])"
 ON_WRITE = "(Write)\n    def on_write(self, m)"
 ON_ACK = "max(self.acked[m.src], m.number)\n"
 REWRITE = "        self.net.send(self.Write(dst=m.src, number={}))\n"
-FLAGS = edit(
-    edit(GREETING[0], "Set(Peer), init=set()", "Map(Peer, Bool()), init=False"), ".add(m.src)", "[m.src] = True"
-)
+
+
+def test_one_retry_allows_late_messages(load):
+    assert LateMessages in edits_of(load(edit(REPLICATION[0], ON_ACK, ON_ACK + REWRITE.format(0))))
+
+
+@pytest.mark.parametrize("keywords", ["duplicates=False", "duplicates=False, loss=True", "order='fifo'"])
+def test_the_default_network_is_advised_only_if_nothing_but_handlers_reads_it(load, keywords):
+    source = edit(REPLICATION[0], "(Write, Ack)", f"(Write, Ack, {keywords}, capacity=4)")
+    source = re.sub(r"\((?:src|dst)=([\w.]+),", r"(src=\1, dst=\1,", source)
+    edits = edits_of(load(source + INVARIANT.format("True")))
+    assert edits[DefaultNetwork].declaration == "net = Network(Write, Ack)"
+    assert edits[LateMessages].declaration.endswith("capacity=4, late=1)")
+    assert DefaultNetwork not in edits_of(load(source + INVARIANT.format("len(self.net) < 9")))
+
+
+def test_only_bounds_above_one_are_lowered(load):
+    source = REPLICATION[0] + "    high = Bound(3)\n    low = Bound(1)\n    size = Param(3)\n"
+    assert edits_of(load(source))[LowerBounds].values == (("high", 2),)
 
 
 @pytest.mark.parametrize(
     "source",
     [
-        edit(GREETING[0], COUNT, "sum(q in self.heard[p] for q in self.Peer)"),
-        edit(GREETING[0], COUNT, "2 * sum(1 for q in self.heard[p])"),
-        edit(FLAGS, COUNT, "sum(self.heard[p].values())"),
-        edit(FLAGS, COUNT, "len([flag for flag in self.heard[p].values() if flag])"),
-        edit(REPLICATION[0], ON_ACK, ON_ACK + REWRITE.format(0)),
-    ],
-    ids=["membership", "multiple", "sum of flags", "list of flags", "one retry"],
-)
-def test_other_spellings_match_a_pattern(load, source):
-    assert pattern_in(load(source)) is not None
-
-
-@pytest.mark.parametrize(
-    "source",
-    [
-        GREETING[0] + INVARIANT.format("all(len(self.heard[p]) <= 4 for p in self.Peer)"),
-        GREETING[0] + FORGET.format("self.heard[p].clear()"),
-        GREETING[0] + FORGET.format("self.net.discard(self.Hello(src=p))"),
-        GREETING[0] + FORGET.format("self.ready[p] = p in self.heard[p]"),
-        edit(GREETING[0], ">= 3", "== 3"),
-        edit(GREETING[0], "add(m.src)", "add(p)"),
-        edit(GREETING[0], "Network(Hello)", "Network(Hello, duplicates=False, capacity=3)"),
         REPLICATION[0] + INVARIANT.format("len(self.net) <= 24"),
         REPLICATION[0] + "\n    @receive(Ack)\n    def also_on_ack(self, m):\n        self.latest = m.number\n",
         REPLICATION[0] + "\n    @eventually\n    def ends(self):\n        return self.latest == 4\n",
         edit(REPLICATION[0], ON_WRITE, "(Write, r=Replica)\n    def on_write(self, m, r)"),
         edit(REPLICATION[0], "self.latest < 4", "self.latest < 4 and len(self.net) < 9"),
-        edit(GREETING[0], COUNT, "len(self.heard[p] - {p})"),
-        edit(GREETING[0], COUNT, "sum(p in self.heard[q] for q in self.Peer)"),
-        edit(GREETING[0], COUNT, "sum(2 if self.ready[q] else 1 for q in self.heard[p])"),
-        edit(GREETING[0], COUNT, "sum(len(self.heard[q]) == 2 for q in self.Peer)"),
-        edit(GREETING[0], ">= 3", "> len(self.heard[m.src])"),
         edit(REPLICATION[0], ON_WRITE, "(Write, r=Int(0, 2))\n    def on_write(self, m, r)"),
         edit(REPLICATION[0], ON_ACK, ON_ACK + REWRITE.format(0) + REWRITE.format(1)),
     ],
     ids=[
-        "inbox in property", "inbox reset", "message discarded", "identity read", "exact count", "not the sender",
-        "bag", "network in property", "two handlers", "liveness", "broadcast", "network in guard",
-        "subset", "count of receivers", "weights", "nested exact count", "two counts", "numbered receivers", "flood",
+        "network in property", "two handlers", "liveness", "broadcast", "network in guard", "numbered receivers",
+        "flood",
     ],
 )  # fmt: skip
 def test_a_similar_model_matches_no_pattern(load, source):
-    assert pattern_in(load(source)) is None
+    assert not edits_of(load(source))
 
 
 def test_a_lossy_bag_is_not_suggested_if_its_deadlocks_would_be_reported(load):
@@ -142,22 +115,14 @@ def test_a_lossy_bag_is_not_suggested_if_its_deadlocks_would_be_reported(load):
     assert check(model, max_states=2000, deadlock=True).advice is None
 
 
-def test_the_advice_says_what_the_count_lacks(load):
-    """The loop variable must not hide the handler's argument, which fills the blank."""
-    source = edit(edit(GREETING[0], "src=Peer", "src=Peer, dst=Peer"), "src=p", "src=p, dst=p")
-    text = describe_size_advice(pattern_in(load(re.sub(r"\bp\b", "q", source))))
-    assert "sum(self.Hello(src=sender, dst=...) in self.net for sender in self.Peer)" in text
-    assert "Replace each ..." in text
-    assert "any sender that listen ignores or that is recorded from the start" in text
-
-
-def test_the_corpus_models_that_match_a_pattern():
-    patterns = {path.stem: pattern_in(find_model(str(path))) for path in sorted(CORPUS.glob("*.py"))}
-    assert [name for name in patterns if patterns[name]] == ["c05_bracha", "c06_raft_figure2", "c07_hermes"]
-    assert patterns["c05_bracha"].variables == ("echos", "readys")
-    # With `late=`, the order of a broadcast matters.
-    [error] = patterns["c06_raft_figure2"].errors
-    assert error.span.text() == "set(Server) - {i}"
+def test_advice_appears_once_during_the_search_and_again_in_the_report(quorate, tmp_path, monkeypatch):
+    monkeypatch.setattr("quorate_reports.commands.check.early_advice.ADVICE_SECONDS", 0)
+    monkeypatch.setattr("quorate.search.bfs.PROGRESS_SECONDS", 0)
+    path = tmp_path / "replication.py"
+    path.write_text(PREAMBLE + REPLICATION[0] + INVARIANT.format("True"))
+    outcome = quorate("check", path, "--no-z3", "--max-states", "2000")
+    assert outcome.err.count("late=1") == outcome.out.count("late=1") == 1
+    assert outcome.out.count("quorate ") == 1
 
 
 def test_every_report_has_the_advice(quorate, tmp_path):
@@ -171,7 +136,7 @@ def test_every_report_has_the_advice(quorate, tmp_path):
 
 
 def test_a_bounded_variable_is_named_without_advice_to_bound_it(load):
-    model = load(edit(GREETING[0], ">= 3", "== 3") + INVARIANT.format("True"))
+    model = load(REPLICATION[0] + INVARIANT.format("True"))
     report = str(check(model, max_states=2000))
-    assert "heard has the most distinct values" in report
+    assert "net has the most distinct values" in report
     assert "bound it" not in report

@@ -1,1 +1,1 @@
-"""Advice on another use of the network, which lets a large search finish. Read `message_patterns.py` first."""
+"""Advice that lets a large search finish. Read `advise.py` first."""
