@@ -66,7 +66,7 @@ def _describe_edit(edit: SizeEdit) -> str:
             fixes = "".join(f"Then fix {place}: {error.with_hint}.\n" for error, place in places.items())
             duplicates = ", and without duplicates. If the network is full, raise its capacity" * drops_duplicates
             return (
-                "Limit how many messages are delayed:\n"
+                "Limit how many messages are delayed, which excludes --strategy cover:\n"
                 f"    {declaration}\n{fixes}"
                 f"The verdict then covers only executions with at most one late message at a time{duplicates}.\n"
                 f"Example: {GUIDE}#limit-late-messages"

@@ -150,7 +150,7 @@ def test_an_action_that_is_never_taken_is_reported(report):
 def test_a_limit_makes_the_search_inconclusive(cover, option, value):
     outcome = cover("Endless", f"--max-{option}", value)
     assert outcome.code == 20
-    assert f"--max-{option}" in outcome.out
+    assert option in outcome.out.splitlines()[0].partition(":")[2]
     assert "cover all" not in outcome.out
 
 
