@@ -28,7 +28,7 @@ def default_network(build: ModelBuild, selected: Sequence[Property], name: str) 
     """Return the edit of a bag or FIFO network to the default one, if that only adds runs and covering reduces it."""
     attributes = {"form": "set", "order": "any", "loss": False, "capacity": None, "_asks_for_duplicates": False}
     try:
-        edited = edited_build(build, build.model._declared[name], **attributes)
+        edited = edited_build(build, build.model._declared[name], _prunes_when_full=False, **attributes)
         system = edited.system(selected)
     except QuorateError:
         return None
