@@ -125,6 +125,7 @@ def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
         stopped_early=False,
         is_reduced=False,
         labels={},
+        conditional=(),
         corrections=tuple(map(str, entry.get("corrections", ()))),
     )
 

@@ -23,7 +23,7 @@ def advise_on_size(build: ModelBuild, selected: Sequence[Property], *, deadlock:
     """Return the obstacle and the best edits, or None if there are neither. With `deadlock`, no edit changes the
     form of a network: a bag can become empty, whereas the handlers of a set stay enabled."""
     obstacle = _obstacle(build, selected)
-    candidates = filter(None, _edits(build, selected, deadlock=deadlock))
+    candidates = (edit for edit in _edits(build, selected, deadlock=deadlock) if edit is not None)
     edits = tuple(islice(candidates, MAX_SUGGESTIONS))
     return SizeAdvice(obstacle, edits) if obstacle or edits else None
 
