@@ -176,3 +176,23 @@ def test_the_default_depends_on_the_options(options, strategy):
 def test_a_shipped_model_is_counted_exactly_at_its_defaults():
     raft = find_model("raft")
     assert [chosen_strategy(CheckOptions("raft"), model) for model in (raft(), raft(servers=5))] == ["exact", "auto"]
+
+
+@pytest.mark.parametrize(("base", "name", "verdict"), [(Chatter, "small", "holds"), (LostJob, "finishes", "violated")])
+def test_with_keep_going_a_violation_does_not_stop_the_other_engines(base, name, verdict, monkeypatch):
+    class Flawed(base):
+        @invariant
+        def never(self):
+            return False
+
+    monkeypatch.setattr(policy, "HEAD_START", float("inf"))
+    assert check(Flawed, strategy="auto", keep_going=True, max_memory=MEMORY).properties[name].verdict.name == verdict
+
+
+def test_ctrl_c_after_the_exact_search_is_not_reported_as_a_lack_of_memory(monkeypatch):
+    def interrupt(space):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(policy, "HEAD_START", float("inf"))
+    monkeypatch.setattr("quorate.analyses.check.cover.space.CoveredSpace.advance", interrupt)
+    assert check(Chatter, strategy="auto", max_memory=MEMORY).verdict.cause == "interrupted"

@@ -30,7 +30,7 @@ class PartialGraph(NamedTuple):
 def search_partial_graph(
     build: ModelBuild, selected: tuple[Property, ...], options: SearchOptions, max_states: int
 ) -> PartialGraph:
-    own = SearchOptions(replace(options.limits, max_states=max_states), options.interrupted, threads=1)
+    own = SearchOptions(replace(options.limits, max_states=max_states), options.interrupted, keep_going=True, threads=1)
     with Exploration(build, selected, own, may_interpret=True) as run:
         verdicts, _ = run.explore()
         results = verdicts.decide_liveness()

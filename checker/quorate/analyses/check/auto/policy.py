@@ -7,14 +7,16 @@ from counts and never from a clock, so the result does not depend on the machine
 from __future__ import annotations
 
 import math
+import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack, suppress
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from quorate.analyses.check.auto.work import SECOND, SearchMeter
 from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.results import CheckResult, PropertyResult
-from quorate.data.verdict import Inconclusive, Violated
+from quorate.data.verdict import Violated, worst_verdict
 from quorate.search.exploration import Exploration
 from quorate.search.limits import StopAtLimit, run_until_stopped
 
@@ -52,8 +54,11 @@ class Portfolio:
         with self.stack:
             with suppress(_CoveringWonError):
                 result = self.conclude(self.exact)
-                if isinstance(result.verdict, Inconclusive) and result.verdict.cause == "memory":
-                    run_until_stopped(self._continue_without_exact_search)
+                if result.is_stopped_by("memory"):
+                    stopped = run_until_stopped(self._continue_without_exact_search)
+                    verdict = result.verdict if stopped is None else worst_verdict((stopped, result.verdict))
+                    seconds = replace(result.seconds, total=time.perf_counter() - self.exact.start_time)
+                    result = replace(result, verdict=verdict, seconds=seconds)
                 return result.with_answers(self.answers.values())
             assert self.winner is not None
             return self.conclude(self.winner)

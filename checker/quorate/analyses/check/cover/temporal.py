@@ -37,7 +37,7 @@ from quorate.search.cover.replay import FindingReplayer
 from quorate.search.liveness.run_replay import RunReplay
 from quorate.search.verdicts import collect_cuts
 
-WALK_STRIDE = 7
+WALK_STRIDE = 17
 """A state of a gossip protocol has hundreds of messages, so checking each would take longer than the search."""
 
 

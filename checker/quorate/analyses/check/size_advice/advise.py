@@ -49,7 +49,8 @@ def _edits(build: ModelBuild, selected: Sequence[Property], *, deadlock: bool) -
         yield _lower_bounds(model)
         return
     [(name, form)] = forms.items()
-    has_invariant = any(prop.is_any_invariant for prop in selected)
+    # A step invariant may fail only in a step that loses a message, which the default network lacks.
+    has_invariant = {prop.kind for prop in selected if prop.is_any_invariant} == {"invariant"}
     if form != "set" and has_invariant and not deadlock and not _cover_refusal(build, selected):
         yield default_network(build, selected, name)
     if form != "set" and not any(prop.is_temporal for prop in selected):

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, copy_of, new_words, set_bits, words_from, words_of
-from quorate.codegen.native.tables import WordTable, add_bit, has_bit, intersect, remove_bit
+from quorate.codegen.native.tables import EQUAL, WordTable, add_bit, compare_words, has_bit, intersect, remove_bit
 from quorate.search.cover.engine.model_code import (
     ACTION,
     DISCARD,
@@ -212,9 +212,12 @@ class MoveFinder:
         self.fired[record[ACTION]] += 1
         actor = local.view.actor
         successor = words_from(record, SUCCESSOR)
-        self.parts.reset_dead_fields(actor, successor)
-        view = self.parts.view(actor, successor)
-        value = self.parts.value(actor, successor)
+        view = local.view
+        value = local.value
+        if compare_words(successor, local.bits, self.parts.code.words) != EQUAL:
+            self.parts.reset_dead_fields(actor, successor)
+            view = self.parts.view(actor, successor)
+            value = self.parts.value(actor, successor)
         if view is not local.view:
             self.parts.link(local.view, view)
         if view is not local.view or record[LENGTH] > SUCCESSOR + self.parts.code.words:
