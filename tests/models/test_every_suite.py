@@ -8,7 +8,7 @@ import pytest
 from protocol_table import FOLDER, index_text
 from source_maps import readme_text
 
-from quorate.analyses.suite.baseline import read_baseline
+from quorate.analyses.suite.baseline.lock_file import read_baseline
 from quorate.analyses.suite.definitions.catalog import property_fingerprints
 from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.analyses.suite.preparation import prepare_suite

@@ -10,7 +10,7 @@ import pytest
 from quorate import with_faults
 from quorate.analyses import corrections
 from quorate.analyses.corrections import CORRECTIONS, Correction, correction_names
-from quorate.analyses.suite.baseline import read_baseline
+from quorate.analyses.suite.baseline.lock_file import read_baseline
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
 

@@ -8,7 +8,7 @@ import pytest
 
 from quorate import Bool, Int, Map, Model, Node, action, check, eventually, init, invariant, prove, require, run_suite
 from quorate.analyses.prove import session
-from quorate.analyses.suite import run, runner
+from quorate.analyses.suite import runner, stages
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, StoppedError
@@ -223,10 +223,10 @@ def test_only_a_counterexample_is_reported_without_its_fingerprints(tmp_path, mo
 @pytest.mark.parametrize(
     ("owner", "function", "step"),
     [
-        (run.BoundAdviser, "advise", "the search with larger bounds"),
-        (run.BugHunter, "find_bugs", "the hunt for a bug"),
-        (run, "describe_changes", "the comparison with the previous version"),
-        (run, "find_vacuous_invariants", "the vacuity check"),
+        (stages.BoundAdviser, "advise", "the search with larger bounds"),
+        (stages.BugHunter, "find_bugs", "the hunt for a bug"),
+        (stages, "describe_changes", "the comparison with the previous version"),
+        (stages, "find_vacuous_invariants", "the vacuity check"),
     ],
 )
 def test_a_suite_keeps_its_outcomes_and_names_the_interrupted_step(tmp_path, monkeypatch, owner, function, step):

@@ -13,7 +13,7 @@ from unicodedata import normalize
 
 import pytest
 
-from quorate.analyses.suite.baseline import CheckRecord, format_baseline, read_baseline
+from quorate.analyses.suite.baseline.lock_file import CheckRecord, format_baseline, read_baseline
 from quorate.analyses.suite.config import read_suite
 from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import Exit

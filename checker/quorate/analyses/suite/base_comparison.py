@@ -10,9 +10,11 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from quorate.analyses.suite.baseline import CheckRecord, read_baseline
+from quorate.analyses.suite.baseline.lock_file import CheckRecord, read_baseline
 from quorate.analyses.suite.behavior import COMPARISON_SECONDS, compare_steps, search_size
-from quorate.analyses.suite.claim_comparison import (
+from quorate.analyses.suite.claim import LostClaim
+from quorate.analyses.suite.claims.code_comparison import CodeComparison
+from quorate.analyses.suite.claims.comparison import (
     claims_record,
     compare_counts,
     find_lost_claims,
@@ -21,10 +23,8 @@ from quorate.analyses.suite.claim_comparison import (
     removed_checks,
     with_differing_actions,
 )
-from quorate.analyses.suite.claims import LostClaim
-from quorate.analyses.suite.code_comparison import CodeComparison
+from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings
 from quorate.analyses.suite.config import Suite
-from quorate.analyses.suite.edit_findings import NO_FINDINGS, EditFindings
 from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from quorate.analyses.suite.checks import PropertyCheck, SuiteCheck
-from quorate.analyses.suite.claims import rule_of
+from quorate.analyses.suite.claim import rule_of
 from quorate.analyses.suite.outcome import CheckOutcome, RuleDeparture
 from quorate.data.errors import QuorateError, UsageError, did_you_mean
 from quorate.data.lenient_parsing import normalize_if_identifier

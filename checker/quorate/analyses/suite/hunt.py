@@ -8,8 +8,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
-from quorate.analyses.suite.claim_builder import with_claims
-from quorate.analyses.suite.claims import rule_of
+from quorate.analyses.suite.claim import rule_of
+from quorate.analyses.suite.claims.builder import with_claims
 from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize

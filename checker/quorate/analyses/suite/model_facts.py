@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claims import ParameterValue
+from quorate.analyses.suite.claim import ParameterValue
 from quorate.analyses.suite.definitions.observers import only_observes
 from quorate.language.declarations import Declaration
 from quorate.language.loading.finder import find_model

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 
 from quorate.analyses.suite.checks import PropertyCheck, SearchCheck, SuiteCheck
-from quorate.analyses.suite.claims import LostClaim, StepCode, SuiteClaim
+from quorate.analyses.suite.claim import LostClaim, StepCode, SuiteClaim
 from quorate.analyses.suite.config_schema import SAMPLED
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.step_sequence import SequenceResult

@@ -8,9 +8,9 @@ from functools import cache, partial
 from pathlib import Path
 
 from quorate.analyses.check.check import check as search
-from quorate.analyses.suite.baseline import Baseline, CheckRecord, parse_baseline
+from quorate.analyses.suite.baseline.lock_file import Baseline, CheckRecord, parse_baseline
 from quorate.analyses.suite.checks import ProofCheck, PropertyCheck, ScenarioCheck, SearchCheck, SuiteCheck
-from quorate.analyses.suite.claims import rule_of
+from quorate.analyses.suite.claim import rule_of
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.divergence import VersionDivergence

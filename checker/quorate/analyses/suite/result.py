@@ -10,7 +10,7 @@ from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.base_comparison import BaseComparison
 from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claims import LostClaim
+from quorate.analyses.suite.claim import LostClaim
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome, RuleDeparture, outcome_exit_code
 from quorate.analyses.suite.vacuity import VacuousInvariant

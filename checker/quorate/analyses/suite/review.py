@@ -8,12 +8,12 @@ from dataclasses import replace
 from pathlib import Path
 
 from quorate.analyses.suite.answer import SuiteAnswer
-from quorate.analyses.suite.baseline import FIRST_VERSION_WITH_CLAIMS, Baseline, CheckRecord, read_baseline
+from quorate.analyses.suite.baseline.lock_file import FIRST_VERSION_WITH_CLAIMS, Baseline, CheckRecord, read_baseline
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claim_comparison import compare_with_record, find_record, newly_big_checks, removed_checks
-from quorate.analyses.suite.claims import LostClaim
+from quorate.analyses.suite.claim import LostClaim
+from quorate.analyses.suite.claims.comparison import compare_with_record, find_record, newly_big_checks, removed_checks
+from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS
 from quorate.analyses.suite.config import Suite
-from quorate.analyses.suite.edit_findings import NO_FINDINGS
 from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.further_violations import with_further_violations
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome

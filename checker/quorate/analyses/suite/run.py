@@ -3,65 +3,31 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Literal
 
-from quorate.analyses.suite.answer import SuiteAnswer, decide_answer
-from quorate.analyses.suite.base_comparison import compare_with_base
-from quorate.analyses.suite.behavior import describe_changes
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claim_comparison import newly_big_checks
-from quorate.analyses.suite.claims import LostClaim
+from quorate.analyses.suite.claim import LostClaim
+from quorate.analyses.suite.claims.comparison import newly_big_checks
 from quorate.analyses.suite.config import Suite, find_suite, read_suite
 from quorate.analyses.suite.edits.examiner import EditExaminer
-from quorate.analyses.suite.hunt import BugHunter
 from quorate.analyses.suite.outcome import CheckOutcome
-from quorate.analyses.suite.outgrown_bounds import BoundAdviser
 from quorate.analyses.suite.preparation import prepare_suite
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.analyses.suite.result import SuiteResult
-from quorate.analyses.suite.reuse.outcomes import OutcomeCache, result_folder
 from quorate.analyses.suite.review import SuiteBaselines
 from quorate.analyses.suite.runner import CheckResources, run_check
-from quorate.analyses.suite.scheduler import likely_failures_first, run_checks, skipped_outcome
 from quorate.analyses.suite.shipped import resolve_suite
-from quorate.analyses.suite.vacuity import find_vacuous_invariants
-from quorate.data.errors import Exit, LoadError, NothingCheckedError, StoppedError, UsageError, join_names
-from quorate.data.results import Progress
-from quorate.data.verdict import Inconclusive
-from quorate.host.cache import ResultStore
-from quorate.host.interrupt import AbortableStep, DeferredInterrupt, forbid_abort, stop_signal
-from quorate.host.optional_step import OptionalStep
+from quorate.analyses.suite.stages import SuiteObserver as SuiteObserver
+from quorate.analyses.suite.stages import SuiteRun, describe_changed_files
+from quorate.data.errors import LoadError, NothingCheckedError, UsageError
+from quorate.host.interrupt import DeferredInterrupt, stop_signal
 from quorate.host.processes import default_workers
-from quorate.language.loading.snapshot import CHANGED, SourceSnapshot
+from quorate.language.loading.snapshot import SourceSnapshot
 
-PREVIOUS_VERSION_STEP = "the comparison with the previous version"
 MAX_LOADS = 3
-
-
-class SuiteObserver:
-    """A receiver of a run's progress. This base class ignores it."""
-
-    def on_start(self, checks: Sequence[SuiteCheck]) -> None:
-        """Receive the checks that will run."""
-
-    def on_progress(self, name: str, progress: Progress | str | None) -> None:
-        """Receive None when a check starts, and then its progress a few times per second, as text for a proof."""
-
-    def on_tick(self) -> None:
-        """Receive a sign of life. This is called very often, possibly on other threads and in forked processes."""
-
-    def on_finished(self, outcome: CheckOutcome) -> None:
-        """Receive the outcome of a check."""
-
-    def on_checks_done(self) -> None:
-        """Stop any thread, because the remaining steps may fork."""
-
-    def on_hunt(self, activity: str) -> None:
-        """Receive the description of an extra search: for a larger bound, or for the bug behind a lost proof."""
 
 
 def run_suite(
@@ -108,57 +74,12 @@ def run_suite(
     baselines = SuiteBaselines(suites, checks, is_update=bool(update))
     base_records = {suite.path: previous.base_records(suite) for suite in suites}
     checks = [baselines.with_needed_claims(check, base_records[check.origin.suite]) for check in checks]
-    with (
-        snapshot.copy().in_use(),
-        stop_signal(interrupted) as is_interrupted,
-    ):
-
-        def stopped() -> bool:
-            # Every long step polls this.
-            observer.on_tick()
-            return is_interrupted()
-
-        cache = OutcomeCache(ResultStore(result_folder(checks), is_fresh=fresh))
-        later = _LaterSteps(stopped)
-        check_run = _SelectedRun(baselines, previous, cache, snapshot, stopped, observer, fail_fast, later)
-        workers = workers or default_workers()
-        outcomes = check_run.run(checks, workers)
-        # The baseline describes the commit that last changed it. In a shallow clone, `base` may have the same code.
-        examiner = EditExaminer([previous] if base is None else [PreviousVersions(None, snapshot), previous], stopped)
-        with later.step(PREVIOUS_VERSION_STEP):
-            outcomes = baselines.with_examined_edits(outcomes, examiner)
-        adviser = BoundAdviser(workers, stopped, observer.on_hunt)
-        with later.step("the search with larger bounds"):
-            outcomes = adviser.advise(outcomes)
-        outcomes += tuple(map(check_run.point_at_edit, adviser.bugs))
-        hunter = BugHunter(outcomes, stopped, observer.on_hunt)
-        with later.step("the hunt for a bug"):
-            outcomes += tuple(map(check_run.point_at_edit, hunter.find_bugs()))
-        result = SuiteResult(
-            suites=suites,
-            outcomes=outcomes,
-            answer=decide_answer(outcomes),
-            left_out=0 if patterns else sum(len(suite.checks) for suite in suites) - len(checks),
-            is_partial=bool(patterns) and len(checks) < sum(len(suite.checks) for suite in suites),
-            notes=(*_warnings(outcomes), *examiner.notes, *adviser.notes, *hunter.notes),
-        )
-        if update and result.answer is SuiteAnswer.VERIFIED and stopped():
-            # An interrupt can cut short a part of a passing check, and then overstate its claims.
-            raise StoppedError("interrupted, so the baseline was not updated")
-        result = baselines.update(result, accepts_losses=update != "behavior") if update else baselines.review(result)
-        if base is not None:
-            result = replace(result, base=compare_with_base(previous, suites, outcomes, stopped))
-        # Next to a counterexample or a departure, changes of behavior are only noise.
-        if explain_changes and result.answer is not SuiteAnswer.BROKEN and not result.departures:
-            since_base = () if result.base is None else result.base.changed
-            with later.step(PREVIOUS_VERSION_STEP):
-                result = replace(result, changes=describe_changes(result.outcomes, since_base, previous, stopped))
-        if not patterns:
-            with later.step("the vacuity check"):
-                result = _with_vacuous_invariants(result, stopped)
-    result = replace(result, notes=tuple(dict.fromkeys((*result.notes, *later.notes))))
-    if change := _describe_changed_files(snapshot):
-        result = replace(result, notes=(*result.notes, f"{change}; this result is for the version at its start"))
+    with snapshot.copy().in_use(), stop_signal(interrupted) as stop:
+        run = SuiteRun(baselines, previous, snapshot, observer, stop, workers or default_workers())
+        outcomes = run.run_checks(checks, fresh=fresh, fail_fast=fail_fast)
+        outcomes = run.follow_up(outcomes)
+        result = run.judge(outcomes, len(checks), is_filtered=bool(patterns), update=update)
+        result = run.explain(result, outcomes, with_changes=explain_changes, with_vacuity=not patterns)
     return replace(result, seconds=time.perf_counter() - start)
 
 
@@ -167,14 +88,9 @@ def _load_one_version(paths: Sequence[str | Path]) -> tuple[tuple[Suite, ...], S
     for _ in range(MAX_LOADS):
         with SourceSnapshot().in_use() as snapshot:
             suites = load_suites(paths)
-        if (change := _describe_changed_files(snapshot)) is None:
+        if (change := describe_changed_files(snapshot)) is None:
             return suites, snapshot
     raise LoadError(f"{change}, each time that the models were loaded", hint="run the command again")
-
-
-def _describe_changed_files(snapshot: SourceSnapshot) -> str | None:
-    names = [path.name for path in snapshot.changed_files()]
-    return f"{join_names(names)} {CHANGED}" if names else None
 
 
 def load_suites(paths: Sequence[str | Path]) -> tuple[Suite, ...]:
@@ -223,103 +139,3 @@ def _select_checks(
         raise NothingCheckedError(f"{' '.join(suite.name for suite in suites)} has no checks to run", hint=hint)
     limits = {} if max_time is None else {"max_time": max_time}
     return [replace(check, limits={**limits, **check.limits}) for check in checks]
-
-
-class _LaterSteps:
-    """The steps that explain or extend the outcomes of checks. `notes` names those that Ctrl-C cut short."""
-
-    def __init__(self, interrupted: Callable[[], bool]) -> None:
-        self.interrupted = interrupted
-        self.notes: list[str] = []
-
-    @contextmanager
-    def step(self, name: str) -> Iterator[None]:
-        note = f"{name} was cut short"
-        was_interrupted = self.interrupted()
-        with AbortableStep(self.interrupted, lambda: self.notes.append(note)):
-            yield
-            # After an earlier Ctrl-C, a step that returns may have had nothing to do.
-            if self.interrupted() and not was_interrupted:
-                self.notes.append(note)
-
-
-@dataclass
-class _SelectedRun:
-    """The execution of the selected checks."""
-
-    baselines: SuiteBaselines
-    previous: PreviousVersions
-    cache: OutcomeCache
-    snapshot: SourceSnapshot
-    interrupted: Callable[[], bool]
-    observer: SuiteObserver
-    fail_fast: bool
-    later: _LaterSteps
-    is_stopping: bool = False
-
-    def run(self, checks: Sequence[SuiteCheck], workers: int) -> tuple[CheckOutcome, ...]:
-        """Run the checks, and return their outcomes in suite order."""
-        ordered = likely_failures_first(checks, self.cache.failed_last_time(checks), self.baselines.recorded_steps)
-        by_name = {}
-        self.observer.on_start(checks)
-        try:
-            for outcome in run_checks(ordered, workers, self._should_stop, self.observer.on_progress, self.cache):
-                forbid_abort()
-                by_name[outcome.check.origin.suite, outcome.check.name] = self._finish(outcome)
-        finally:
-            self.observer.on_checks_done()
-        outcomes = tuple(by_name[check.origin.suite, check.name] for check in checks)
-        self.cache.record_failures(outcomes)
-        return outcomes
-
-    def point_at_edit(self, outcome: CheckOutcome) -> CheckOutcome:
-        if outcome.departures or outcome.is_unexpected_violation:
-            with self.later.step(PREVIOUS_VERSION_STEP):
-                outcome = self.previous.point_at_edit(outcome)
-        return outcome
-
-    def _should_stop(self) -> bool:
-        return self.interrupted() or self.is_stopping
-
-    def _change_behind(self, outcome: CheckOutcome) -> str | None:
-        """Name the changed files that may have caused a check's error."""
-        if outcome.error is None:
-            return None
-        # Only the check's own process knows the files that a model reads after it was loaded.
-        reported = (line for line in outcome.error.splitlines() if CHANGED in line)
-        return _describe_changed_files(self.snapshot) or next(reported, None)
-
-    def _finish(self, outcome: CheckOutcome) -> CheckOutcome:
-        if self.is_stopping:
-            return skipped_outcome(outcome.check, "skipped after the first failure")
-        if change := self._change_behind(outcome):
-            # The snapshot cannot stand in for a deleted module or an edited data file.
-            outcome = CheckOutcome(outcome.check, Inconclusive.name, Exit.INCONCLUSIVE, problems=(change,))
-        if outcome.exit_code == Exit.INCONCLUSIVE and outcome.has_run and self.interrupted():
-            outcome = replace(outcome, is_interrupted=True, problems=outcome.problems or ("interrupted",))
-        outcome = self.point_at_edit(self.baselines.compare(outcome))
-        # A record shows that the previous version passed.
-        if outcome.is_unexpected_violation and not self.baselines.is_recorded(outcome.check):
-            with self.later.step(PREVIOUS_VERSION_STEP):
-                outcome = self.previous.search_old_version(outcome, self.interrupted)
-        if outcome.has_run:
-            self.observer.on_finished(outcome)
-            self.is_stopping = self.fail_fast and bool(outcome.problems)
-        return outcome
-
-
-def _warnings(outcomes: Sequence[CheckOutcome]) -> list[str]:
-    # The reader of a shipped suite's summary has no use for the further symptoms of its planted bugs.
-    relevant = [
-        outcome for outcome in outcomes if outcome.check.origin.has_baseline or not outcome.check.is_broken_variant
-    ]
-    return list(dict.fromkeys(line for outcome in relevant for line in (outcome.warning or "").splitlines()))
-
-
-def _with_vacuous_invariants(result: SuiteResult, interrupted: Callable[[], bool]) -> SuiteResult:
-    errors: list[str] = []
-    with OptionalStep("the search for invariants that cannot fail did not finish", errors.append):
-        result = replace(result, vacuous=find_vacuous_invariants(result.suites, result.outcomes, interrupted))
-        if result.vacuous is None and result.answer is not SuiteAnswer.BROKEN and interrupted():
-            errors.append("the vacuity check was cut short")
-    return replace(result, notes=(*result.notes, *errors))

@@ -5,11 +5,17 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
-from quorate.analyses.suite.baseline import REGENERATE_HINT, Baseline, CheckRecord, format_baseline, read_baseline
-from quorate.analyses.suite.claims import LostClaim
+from quorate.analyses.suite.baseline.lock_file import (
+    REGENERATE_HINT,
+    Baseline,
+    CheckRecord,
+    format_baseline,
+    read_baseline,
+)
+from quorate.analyses.suite.claim import LostClaim
+from quorate.analyses.suite.claims.detectors import DetectorFinder
+from quorate.analyses.suite.claims.loss_entries import group_losses
 from quorate.analyses.suite.config import Suite
-from quorate.analyses.suite.detectors import DetectorFinder
-from quorate.analyses.suite.loss_entries import group_losses
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.result import BaselineUpdate
 from quorate.data.errors import UsageError

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, SuiteClaim
+from quorate.analyses.suite.claim import ClaimScope, EvidenceKind, SuiteClaim
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import Exit, join_names

@@ -7,7 +7,7 @@ from typing import assert_never
 
 from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.checks import ScenarioCheck
-from quorate.analyses.suite.claims import LostClaim
+from quorate.analyses.suite.claim import LostClaim
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
 from quorate.data.errors import Exit, join_names

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from quorate.analyses.suite.claims import LostClaim
-from quorate.analyses.suite.loss_entries import LossEntry, group_losses
+from quorate.analyses.suite.claim import LostClaim
+from quorate.analyses.suite.claims.loss_entries import LossEntry, group_losses
 from quorate_reports.text.values import printable
 
 

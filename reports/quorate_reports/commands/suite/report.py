@@ -8,10 +8,10 @@ from functools import cached_property
 from typing import Any
 
 from quorate.analyses.suite.base_comparison import BaseComparison
-from quorate.analyses.suite.baseline import COUNT_FIELDS
+from quorate.analyses.suite.baseline.lock_file import COUNT_FIELDS
 from quorate.analyses.suite.checks import ProofCheck
-from quorate.analyses.suite.claims import ASSERTION, SuiteClaim
-from quorate.analyses.suite.loss_entries import LossEntry
+from quorate.analyses.suite.claim import ASSERTION, SuiteClaim
+from quorate.analyses.suite.claims.loss_entries import LossEntry
 from quorate.analyses.suite.outcome import CheckOutcome, outcome_exit_code
 from quorate.analyses.suite.result import SuiteResult
 from quorate.analyses.suite.vacuity import VacuousInvariant

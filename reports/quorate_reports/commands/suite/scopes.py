@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TypeAlias
 
-from quorate.analyses.suite.claims import ParameterValue
+from quorate.analyses.suite.claim import ParameterValue
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.data.errors import join_names
 from quorate.data.nouns import plural_node_noun

@@ -9,7 +9,7 @@ from itertools import groupby
 from pathlib import Path
 
 from quorate.analyses.suite.checks import PropertyCheck
-from quorate.analyses.suite.claims import ASSERTION, EvidenceKind, SuiteClaim
+from quorate.analyses.suite.claim import ASSERTION, EvidenceKind, SuiteClaim
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome

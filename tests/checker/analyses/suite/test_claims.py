@@ -9,9 +9,9 @@ import pytest
 
 from quorate import prove, run_suite
 from quorate.analyses.suite import update
-from quorate.analyses.suite.baseline import CheckRecord, format_baseline, read_baseline
-from quorate.analyses.suite.claim_comparison import find_lost_claims
-from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
+from quorate.analyses.suite.baseline.lock_file import CheckRecord, format_baseline, read_baseline
+from quorate.analyses.suite.claim import ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
+from quorate.analyses.suite.claims.comparison import find_lost_claims
 from quorate.data.errors import Exit, UsageError
 from quorate.language.loading.finder import find_model
 

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.analyses.suite.baseline import CheckRecord
-from quorate.analyses.suite.claims import Fingerprinted, StepCode
-from quorate.analyses.suite.code_comparison import CodeComparison
+from quorate.analyses.suite.baseline.lock_file import CheckRecord
+from quorate.analyses.suite.claim import Fingerprinted, StepCode
+from quorate.analyses.suite.claims.code_comparison import CodeComparison
 
 LENGTH = 5
 # Each action computes one flag from the next.

@@ -6,7 +6,7 @@ import pytest
 from git_projects import commit_project, edit_model, git
 
 from quorate import run_suite
-from quorate.analyses.suite.loss_entries import group_losses
+from quorate.analyses.suite.claims.loss_entries import group_losses
 from quorate.data.errors import UsageError
 
 pytestmark = pytest.mark.never_sampled

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.analyses.suite.baseline import read_baseline
-from quorate.analyses.suite.merge_conflicts import split_conflicts
+from quorate.analyses.suite.baseline.lock_file import read_baseline
+from quorate.analyses.suite.baseline.merge_conflicts import split_conflicts
 from quorate.data.errors import UsageError
 
 

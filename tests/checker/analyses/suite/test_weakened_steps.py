@@ -11,7 +11,7 @@ import pytest
 from git_projects import commit_project
 
 from quorate import run_suite
-from quorate.analyses.suite.baseline import read_baseline
+from quorate.analyses.suite.baseline.lock_file import read_baseline
 from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.language.loading.finder import find_model
 

@@ -9,7 +9,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from quorate.analyses.suite.checks import SearchCheck
-from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
+from quorate.analyses.suite.claim import ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome

@@ -10,9 +10,9 @@ from xml.etree import ElementTree
 
 import pytest
 
-from quorate.analyses.suite.baseline import read_baseline
+from quorate.analyses.suite.baseline.count_comparison import compare_with_baseline
+from quorate.analyses.suite.baseline.lock_file import read_baseline
 from quorate.analyses.suite.config import read_suite
-from quorate.analyses.suite.count_comparison import compare_with_baseline
 from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import Exit
 

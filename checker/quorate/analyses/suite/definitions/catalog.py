@@ -6,7 +6,7 @@ import ast
 from collections.abc import Iterable, Sequence
 from types import FunctionType
 
-from quorate.analyses.suite.claims import Fingerprinted
+from quorate.analyses.suite.claim import Fingerprinted
 from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.data.proof_results import ProofBound
 from quorate.language.capacity_bounds import capacity_bounds

@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.suite.claims import Fingerprinted, StepCode
+from quorate.analyses.suite.claim import Fingerprinted, StepCode
 from quorate.analyses.suite.definitions.catalog import assertion_name, bound_name
 from quorate.analyses.suite.definitions.inlining import MODEL, CallExpander, PurityTest, is_plain, origin_of
 from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource

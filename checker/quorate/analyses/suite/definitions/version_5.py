@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterator
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.suite.claims import Fingerprinted
+from quorate.analyses.suite.claim import Fingerprinted
 from quorate.analyses.suite.definitions.catalog import assertion_name, bound_name
 from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
 from quorate.analyses.suite.definitions.syntax import CanonicalSyntax

@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from quorate.analyses.suite.claims import Fingerprinted
-from quorate.analyses.suite.code_comparison import CodeComparison
-from quorate.analyses.suite.edit_findings import ActionEdit, EditFindings
+from quorate.analyses.suite.claim import Fingerprinted
+from quorate.analyses.suite.claims.code_comparison import CodeComparison
+from quorate.analyses.suite.claims.edit_findings import ActionEdit, EditFindings
 from quorate.analyses.suite.edits.action_equivalence import StepComparison, StepRelation, compare_action
 from quorate.analyses.suite.edits.detector_variables import true_detectors
 from quorate.analyses.suite.edits.function_edits import EditedFunction, SourcePair, with_helpers_attached

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection
 
-from quorate.analyses.suite.claims import Fingerprinted
+from quorate.analyses.suite.claim import Fingerprinted
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_actions
 from quorate.compiler.ir_walk import locals_read, read_set, write_set

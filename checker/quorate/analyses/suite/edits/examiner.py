@@ -9,14 +9,14 @@ from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from typing import TYPE_CHECKING
 
-from quorate.analyses.suite.baseline import CheckRecord
+from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claim_comparison import claims_record, compare_counts
-from quorate.analyses.suite.claims import EvidenceKind, SuiteClaim
-from quorate.analyses.suite.code_comparison import CodeComparison
+from quorate.analyses.suite.claim import EvidenceKind, SuiteClaim
+from quorate.analyses.suite.claims.code_comparison import CodeComparison
+from quorate.analyses.suite.claims.comparison import claims_record, compare_counts
+from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.definitions.catalog import property_fingerprints
 from quorate.analyses.suite.definitions.steps import StepSource
-from quorate.analyses.suite.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import LoadError, UsageError

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.suite.edit_findings import FunctionEdit
+from quorate.analyses.suite.claims.edit_findings import FunctionEdit
 from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction, names_in
 
 CONTEXT_LINES = 2

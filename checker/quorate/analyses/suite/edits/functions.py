@@ -12,7 +12,7 @@ from pathlib import Path
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.suite.claims import Fingerprinted
+from quorate.analyses.suite.claim import Fingerprinted
 from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.language.actions import require, within
 from quorate.language.model import Model

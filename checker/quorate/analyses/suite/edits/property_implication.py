@@ -8,7 +8,7 @@ from typing import Any
 
 import z3
 
-from quorate.analyses.suite.edit_findings import PropertyEdit
+from quorate.analyses.suite.claims.edit_findings import PropertyEdit
 from quorate.analyses.suite.edits.shared_state import InstancePair, SharedState, satisfy
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from quorate.analyses.suite.baseline import CheckRecord
+from quorate.analyses.suite.baseline.count_comparison import with_differences
+from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.checks import SuiteCheck
-from quorate.analyses.suite.claims import (
+from quorate.analyses.suite.claim import (
     REDEFINED,
     WEAKER,
     ClaimScope,
@@ -17,10 +18,9 @@ from quorate.analyses.suite.claims import (
     SuiteClaim,
     rule_of,
 )
-from quorate.analyses.suite.code_comparison import CodeComparison
+from quorate.analyses.suite.claims.code_comparison import CodeComparison
+from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings, PropertyEdit
 from quorate.analyses.suite.config import Suite
-from quorate.analyses.suite.count_comparison import with_differences
-from quorate.analyses.suite.edit_findings import NO_FINDINGS, EditFindings, PropertyEdit
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ParameterRange

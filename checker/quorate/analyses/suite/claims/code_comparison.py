@@ -8,9 +8,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from quorate.analyses.suite.baseline import CheckRecord
-from quorate.analyses.suite.claims import Fingerprinted, LostClaim, StepCode
-from quorate.analyses.suite.edit_findings import NO_FINDINGS, ActionEdit, EditFindings
+from quorate.analyses.suite.baseline.lock_file import CheckRecord
+from quorate.analyses.suite.claim import Fingerprinted, LostClaim, StepCode
+from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings
 from quorate.data.errors import join_names
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from quorate.analyses.suite.claims import REDEFINED, WEAKER, LostClaim
+from quorate.analyses.suite.claim import REDEFINED, WEAKER, LostClaim
 
 
 @dataclass(frozen=True)

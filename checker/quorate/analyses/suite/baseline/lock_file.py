@@ -9,10 +9,15 @@ from pathlib import Path
 from typing import Any
 
 from quorate.analyses.suite import legacy_config
-from quorate.analyses.suite.claim_tables import claims_to_tables, format_fingerprint, parse_claims, parse_fingerprint
-from quorate.analyses.suite.claims import StepCode, SuiteClaim
+from quorate.analyses.suite.baseline.claim_tables import (
+    claims_to_tables,
+    format_fingerprint,
+    parse_claims,
+    parse_fingerprint,
+)
+from quorate.analyses.suite.baseline.merge_conflicts import split_conflicts
+from quorate.analyses.suite.claim import StepCode, SuiteClaim
 from quorate.analyses.suite.config import parse_toml
-from quorate.analyses.suite.merge_conflicts import split_conflicts
 from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import UsageError
 from quorate.host.input import read_input_text

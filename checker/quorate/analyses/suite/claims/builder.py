@@ -9,7 +9,7 @@ from functools import cached_property
 from typing import Any, assert_never
 
 from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, ScenarioCheck, SearchCheck
-from quorate.analyses.suite.claims import ASSERTION, ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim, rule_of
+from quorate.analyses.suite.claim import ASSERTION, ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim, rule_of
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.analyses.suite.definitions.steps import StepSource

@@ -20,7 +20,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
-from quorate.analyses.suite.claims import StepCode
+from quorate.analyses.suite.claim import StepCode
 from quorate.analyses.suite.definitions.inlining import callers_of
 from quorate.analyses.suite.definitions.steps import StepSource, StepStatement
 from quorate.analyses.suite.outcome import CheckOutcome

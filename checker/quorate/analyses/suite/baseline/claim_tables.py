@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from quorate.analyses.suite.claims import ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
+from quorate.analyses.suite.claim import ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim
 from quorate.data.proof_scope import ParameterRange
 from quorate.host.files import portable_path
 

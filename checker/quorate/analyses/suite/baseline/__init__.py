@@ -1,0 +1,1 @@
+"""The file `quorate.lock`: its format, and the comparison of a search with its recorded counts."""
