@@ -10,7 +10,7 @@ import random
 import pytest
 
 from quorate import Int, Map, Model, Node, Option
-from quorate.analyses.check.state_digest import digest_states
+from quorate.analyses.check.state_digest import StateHasher
 from quorate.codegen.packing.codec import encode
 from quorate.codegen.packing.layout import state_layout
 from quorate.compiler.compile import compile_model
@@ -128,7 +128,7 @@ def packed_digest(cache):
                 number |= encode(kind, value) << layout.offsets[name]
             numbers += [number >> 64 * word & 2**64 - 1 for word in range(layout.words)]
         memory = (ctypes.c_uint64 * len(numbers))(*numbers)
-        return digest_states(variables, ctypes.addressof(memory), len(states), cache)
+        return f"{StateHasher(variables, cache).sum_hashes(ctypes.addressof(memory), len(states)):016x}"
 
     return made
 
