@@ -10,6 +10,7 @@ from typing import ClassVar, Self
 
 from quorate.analyses.suite.config_schema import PASSING_VERDICTS
 from quorate.analyses.suite.notes import SuiteNotes
+from quorate.data.results import Strategy
 from quorate.host import shell
 from quorate.host.files import portable_path
 from quorate.language.derived.waivers import without_rules
@@ -173,11 +174,13 @@ class SearchCheck(PropertyCheck):
 
     deadlock: bool = False
     reduce: bool = False
+    strategy: Strategy = "exact"
     expected_counts: Mapping[str, int] = field(default_factory=dict)
 
     def _options(self) -> list[str]:
         flags = {"--deadlock": self.deadlock, "--reduce": self.reduce}
-        return [*super()._options(), *(flag for flag, is_set in flags.items() if is_set)]
+        strategy = [] if self.strategy == "exact" else ["--strategy", self.strategy]
+        return [*super()._options(), *(flag for flag, is_set in flags.items() if is_set), *strategy]
 
 
 @dataclass(frozen=True, kw_only=True)

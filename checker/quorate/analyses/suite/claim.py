@@ -103,7 +103,9 @@ class ClaimScope:
     assumptions: tuple[str, ...] = ()
     """The assumptions that the suite states in words, and the actions that must stop at their bounds."""
     limits: tuple[ScopeLimit, ...] = field(default=(), compare=False)
-    """The constants, sizes and ranges that stayed fixed. A baseline does not store them."""
+    """The constants, sizes and ranges that stayed fixed. A baseline stores them in the `setting`."""
+    setting: Mapping[str, str] = field(default_factory=dict, compare=False)
+    """See `claims/setting.py`."""
 
     @property
     def integers(self) -> ProofScope:

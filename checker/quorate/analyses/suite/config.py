@@ -204,9 +204,9 @@ def _build_check(mode: str, settings: Mapping[str, Any], origin: CheckOrigin) ->
     match mode:
         case "check":
             counts = {name: settings[name] for name in PIN_KEYS if name in settings}
-            reduce = settings.get("reduce", False)
+            engine = {key: settings[key] for key in ("reduce", "strategy") if key in settings}
             return SearchCheck(
-                **common, **expectation, limits=limits, deadlock=deadlock, reduce=reduce, expected_counts=counts
+                **common, **expectation, **engine, limits=limits, deadlock=deadlock, expected_counts=counts
             )
         case "prove":
             return ProofCheck(**common, **expectation, limits=limits)

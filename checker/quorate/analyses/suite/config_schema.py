@@ -53,7 +53,12 @@ def reject_ignored_keys(settings: Mapping[str, Any], mode: str, location: str) -
 
 
 def reject_conflicts_with_reduce(settings: Mapping[str, Any], location: str) -> None:
-    """Raise UsageError if a check with `reduce` asks for deadlocks or state counts, which are not preserved."""
+    """Raise UsageError if a check with `reduce` or covering asks for deadlocks or counts, which are not preserved."""
+    for key in ("deadlock", "reduce", "max_depth", *PIN_KEYS) if settings.get("strategy") == "cover" else ():
+        if settings.get(key, False) is not False:
+            raise UsageError(
+                f'{location}: {key} cannot be combined with strategy = "cover"', hint=f"remove {key} or strategy"
+            )
     for key in ("deadlock", *PIN_KEYS) if settings.get("reduce") else ():
         if key != "steps" and settings.get(key, False) is not False:
             message = f"{location}: {key} cannot be combined with reduce, which does not preserve it"
@@ -153,6 +158,7 @@ PARSERS: Mapping[str, ValueParser] = {
     "faults": _parse_fault_budgets,
     "deadlock": _parse_bool,
     "reduce": _parse_bool,
+    "strategy": _choice_parser(("exact", "cover")),
     "verdict": _choice_parser(VERDICTS),
     "property": lambda value, _: normalize_name(value) if isinstance(value, str) else None,
     "size": _choice_parser(SIZES),
@@ -165,10 +171,10 @@ PARSERS: Mapping[str, ValueParser] = {
     **{name: _limit_parser(parse) for name, parse in LIMITS.items()},
 }
 IGNORED_KEYS = {
-    "prove": ("deadlock", "reduce", "max_states", "max_depth", "max_memory", *PIN_KEYS),
-    "simulate": ("reduce", "max_states", "max_memory", *PIN_KEYS),
-    "allow": ("deadlock", "reduce", "properties", "property", *PIN_KEYS),
-    "forbid": ("deadlock", "reduce", "properties", "property", *PIN_KEYS),
+    "prove": ("deadlock", "reduce", "strategy", "max_states", "max_depth", "max_memory", *PIN_KEYS),
+    "simulate": ("reduce", "strategy", "max_states", "max_memory", *PIN_KEYS),
+    "allow": ("deadlock", "reduce", "strategy", "properties", "property", *PIN_KEYS),
+    "forbid": ("deadlock", "reduce", "strategy", "properties", "property", *PIN_KEYS),
 }
 """The keys that have no effect in each mode other than "check"."""
 VIOLATION_KEYS = ("property", "steps")

@@ -27,7 +27,7 @@ class BaselineCounts:
     `actions` maps each action to its counts of enabling states and generated steps, `properties` maps each property to
     its verdict, and `coverage` maps each suspicious condition to a warning such as "never false". If the search
     `stopped_early` (a flag that is not stored), its counts depend on where it stopped and are not compared. The
-    counts of a check with `reduce` (a flag that is part of its name) are neither stored nor compared.
+    counts of a check with `reduce` or covering (which is part of its name) are neither stored nor compared.
     """
 
     verdict: str
@@ -221,7 +221,7 @@ def baseline_counts(result: CheckResult) -> BaselineCounts:
     return BaselineCounts(
         verdict=result.verdict.name,
         property=None if trace is None else trace.property or trace.kind,
-        steps=None if trace is None else len(trace.steps) - 1,
+        steps=None if trace is None or result.covering else len(trace.steps) - 1,
         generated=states.generated,
         distinct=states.distinct,
         depth=states.depth,
@@ -234,7 +234,7 @@ def baseline_counts(result: CheckResult) -> BaselineCounts:
         coverage=coverage_warnings(result.coverage),
         labels=action_labels(result),
         conditional=tuple(item.name for item in result.properties if stopping_actions(item.verdict)),
-        is_reduced=bool(result.reductions),
+        is_reduced=bool(result.reductions or result.covering),
         stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL_KINDS),
     )
 

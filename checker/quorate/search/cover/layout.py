@@ -77,7 +77,7 @@ class CoverLayout:
 
     # -- masks
 
-    def _cell_mask(self, cell: StateCell, rank: int | None) -> int:
+    def cell_mask(self, cell: StateCell, rank: int | None) -> int:
         """Return the bits of a cell. In a per-actor map, `rank` selects one entry, and None all of them."""
         name = self.system.variables[cell.variable][0]
         kind: Any = self.system.variables[cell.variable][1]
@@ -92,7 +92,7 @@ class CoverLayout:
         return sum((1 << size) - 1 << self.local.offsets[name] + offset for offset in offsets)
 
     def _mask(self, cells: Iterable[StateCell], rank: int | None = None) -> int:
-        return functools.reduce(operator.or_, (self._cell_mask(cell, rank) for cell in set(cells)), 0)
+        return functools.reduce(operator.or_, (self.cell_mask(cell, rank) for cell in set(cells)), 0)
 
     def _words(self, mask: int) -> Words:
         return Words(split_words(mask, self.local.words))
@@ -108,11 +108,11 @@ class CoverLayout:
                 view |= self._mask(access.cell for access in local if not is_at_actor(access, actor))
         resets = []
         for rule in (rule for rule in plan.dead_fields if plan.owner_type(rule.cell) == kind):
-            role = self._cell_mask(rule.role, rank)
+            role = self.cell_mask(rule.role, rank)
             view |= role
             offset = next(set_bits(role))
             roles = sum(1 << value for value in rule.values)
-            field = self._words(self._cell_mask(rule.cell, rank))
+            field = self._words(self.cell_mask(rule.cell, rank))
             resets.append(FieldReset(*divmod(offset, WORD), role >> offset, roles, field))
         tallies = self._mask((cell for cell in plan.tallies if plan.owner_type(cell) == kind), rank)
         return CoverActor(number, self._words(view & ~tallies), self._words(tallies), resets, _zeros(message_room))

@@ -31,7 +31,6 @@ def validate_cover_options(options: SearchOptions, *, reduce: bool, along: str |
         (options.deadlock, "--deadlock", "a state with more messages can hide a deadlock"),
         (options.limits.max_depth is not None, "--max-depth", "it takes many steps at once"),
         (options.store is not None, "--store", "it runs in memory"),
-        (options.with_digest, "with_digest", "it does not list the reachable states"),
         (reduce, "--reduce", "it has its own reductions"),
         (along is not None, "--along", "it takes many steps at once"),
     )

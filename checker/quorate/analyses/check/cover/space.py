@@ -55,6 +55,7 @@ class CoveredSpace(BreadthFirstSearch):
         super().__init__(kernel, initial, dropped, options, symmetry_finder=symmetry_finder)
         self.model = model
         self.is_audited = options.audit
+        self.with_digest = options.with_digest
         self.nodes = symmetry_finder.find_nodes(Deadline(interrupted=self.interrupted)) if symmetry_finder else ()
         system = kernel.system if symmetry_finder is None else symmetry_finder.system
         self.plan = CoverPlan(system, model._meta.variables, lambda name: declaration_span(model, name))
@@ -262,6 +263,10 @@ class CoveredSpace(BreadthFirstSearch):
         )
         states = replace(result.states, distinct=self.stored)
         result = replace(result, levels=(), growth=(), coverage=(), unchanged=(), suspicions=suspicions)
+        if self.with_digest and self.is_complete and self.safety:
+            from quorate.analyses.check.cover.digest import digest_observed_values
+
+            result = replace(result, digest=digest_observed_values(self.cover, self.kernel.cache_dir))
         return replace(result, covering=covering, states=states)
 
     def close(self) -> None:

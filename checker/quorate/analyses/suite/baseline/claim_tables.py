@@ -14,6 +14,8 @@ def claims_to_tables(claims: Sequence[SuiteClaim]) -> list[dict[str, Any]]:
     tables: dict[str, dict[str, Any]] = {}
     for claim in claims:
         scope = {key: value for key, value in claim.scope.to_data(format_fingerprint).items() if value}
+        if claim.scope.setting:
+            scope["setting"] = dict(claim.scope.setting)
         shared = {"model": portable_path(claim.model), "evidence": claim.evidence.value, **scope}
         table = tables.setdefault(repr(shared), {**shared, "subjects": []})
         table["subjects"].append(format_fingerprint(claim.subject))
@@ -34,6 +36,7 @@ def parse_claims(tables: Sequence[Mapping[str, Any]]) -> tuple[SuiteClaim, ...]:
             fairness=tuple(map(parse_fingerprint, table.get("fairness", ()))),
             possible_failures=tuple(table.get("possible_failures", ())),
             assumptions=tuple(table.get("assumptions", ())),
+            setting={key: str(value) for key, value in table.get("setting", {}).items()},
         )
         claims += [
             SuiteClaim(table["model"], parse_fingerprint(key), EvidenceKind(table["evidence"]), scope)

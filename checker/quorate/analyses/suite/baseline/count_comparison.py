@@ -43,7 +43,7 @@ def compare_with_baseline(old: BaselineCounts, new: BaselineCounts) -> tuple[str
         return tuple(changes)
     changes += _diff_properties(old, new)
     if new.is_reduced:
-        return tuple(changes)
+        return tuple(changes or _diff_observed_values(old, new))
     changes += _diff_actions(old, new)
     changes += [f"action {name}: {_format_delta(*steps, 'step')}" for name, steps in _recounted_actions(old, new)]
     changes += _diff_states_per_depth(old, new)
@@ -65,8 +65,13 @@ def _changes_without_counts(old: BaselineCounts, new: BaselineCounts) -> Baselin
         return BaselineChanges(tuple(facts))
     facts += _diff_properties(old, new)
     if new.is_reduced:
-        return BaselineChanges(tuple(facts))
+        return BaselineChanges(tuple(facts or _diff_observed_values(old, new)))
     return BaselineChanges((*facts, *_diff_actions(old, new)), tuple(name for name, _ in _recounted_actions(old, new)))
+
+
+def _diff_observed_values(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
+    if old.digest and new.digest and old.digest != new.digest:
+        yield "the reachable values of the state that the properties read changed"
 
 
 def _are_complete(old: BaselineCounts, new: BaselineCounts) -> bool:

@@ -22,7 +22,7 @@ from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import UsageError
 from quorate.host.input import read_input_text
 
-VERSION = 6
+VERSION = 7
 FIRST_VERSION_WITH_CLAIMS = 5
 HEADER = "# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code."
 LOSS_PREFIX = "# Lost claim, accepted by --update: "
@@ -165,7 +165,7 @@ def _format_record(record: CheckRecord) -> Iterator[str]:
 
 def _format_counts(counts: BaselineCounts) -> Iterator[str]:
     if counts.is_reduced:
-        # The counts depend on the rules that this version of z3 proves.
+        # The counts depend on the reductions that this version finds.
         counts = replace(
             counts, generated=0, distinct=0, depth=0, terminal=0, cut=0, levels=(), actions={}, coverage={}
         )

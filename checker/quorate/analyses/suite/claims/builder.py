@@ -10,6 +10,7 @@ from typing import Any, assert_never
 
 from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, ScenarioCheck, SearchCheck
 from quorate.analyses.suite.claim import ASSERTION, ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim, rule_of
+from quorate.analyses.suite.claims.setting import describe_setting
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.analyses.suite.definitions.steps import StepSource
@@ -42,10 +43,22 @@ def with_claims(outcome: CheckOutcome, model: Model) -> CheckOutcome:
     source = StepSource.shared(model)
     scope = ClaimScope(fixed=facts.values, faults=str(check.faults or ""), assumptions=check.origin.notes.assumptions)
     scope = replace(scope, limits=fixed_limits(model))
-    outcome = replace(outcome, model=facts, claims=_claims(outcome, source, scope))
+    claims = tuple(_with_setting(claim, outcome, model) for claim in _claims(outcome, source, scope))
+    outcome = replace(outcome, model=facts, claims=claims)
     if check.origin.needs_version_5_claims:
         outcome = replace(outcome, version_5_claims=_claims(outcome, Version5Source.shared(model), scope))
     return replace(outcome, code=source.step_code()) if check.origin.has_baseline else outcome
+
+
+def _with_setting(claim: SuiteClaim, outcome: CheckOutcome, model: Model) -> SuiteClaim:
+    check, result = outcome.check, outcome.result
+    is_universal = (claim.evidence.is_passing and claim.kind != "reachable") or claim.evidence is EvidenceKind.FORBIDDEN
+    if not is_universal or not check.origin.has_baseline:
+        return claim
+    # Walks and reduced searches may miss an action that can fire.
+    is_complete = isinstance(check, SearchCheck) and not check.reduce and outcome.exit_code == Exit.HOLDS
+    actions = result.actions if is_complete and isinstance(result, CheckResult) else ()
+    return replace(claim, scope=replace(claim.scope, setting=describe_setting(model, claim.scope.limits, actions)))
 
 
 def _claims(outcome: CheckOutcome, source: ModelSource, scope: ClaimScope) -> tuple[SuiteClaim, ...]:

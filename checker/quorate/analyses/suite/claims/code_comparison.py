@@ -22,7 +22,7 @@ class CodeComparison:
         self.edits = edits
         self.old = old.code or StepCode()
         self.new = new.code or StepCode()
-        self.renamed_variables = _renamings(old.variables, new.variables)
+        self.renamed_variables = pair_renamings(old.variables, new.variables)
         self.renamed_actions: dict[str, str] = {}
         self.unchanged: set[str] = set()
         """The new names of the actions that have kept their code."""
@@ -172,7 +172,7 @@ def _rule(assertion: Fingerprinted) -> str:
     return assertion.name.rpartition(" in ")[0]
 
 
-def _renamings(old: Sequence[str], new: Sequence[str]) -> dict[str, str]:
+def pair_renamings(old: Sequence[str], new: Sequence[str]) -> dict[str, str]:
     """Pair each variable that has disappeared with the new one that is declared in its place."""
     pairs: list[tuple[str, str]] = []
     for _, old_start, old_end, new_start, new_end in difflib.SequenceMatcher(None, old, new).get_opcodes():

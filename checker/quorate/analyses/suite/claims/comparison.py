@@ -20,6 +20,7 @@ from quorate.analyses.suite.claim import (
 )
 from quorate.analyses.suite.claims.code_comparison import CodeComparison
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings, PropertyEdit
+from quorate.analyses.suite.claims.setting import narrower_setting
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.data.errors import join_names
@@ -178,7 +179,9 @@ class _ClaimComparison:
         if new.evidence is not old.evidence:
             yield LostClaim(self.check, "weaker", name, f"was {old.evidence}, and is now {new.evidence}")
             return
-        if narrowings := list(_narrowings(old.scope, new.scope)):
+        narrowings = list(_narrowings(old.scope, new.scope))
+        narrowings += narrower_setting(old.scope.setting, new.scope.setting, has_other_parameters=bool(narrowings))
+        if narrowings:
             yield LostClaim(self.check, "narrower", name, f"now covers {join_names(narrowings)}")
         bounds = [] if self.has_same_states else list(filter(self._may_be_tighter, new.scope.bounds))
         in_edited_steps = [bound for bound in bounds if self._is_in_edited_step(bound, old.scope)]

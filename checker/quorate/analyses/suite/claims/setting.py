@@ -1,0 +1,100 @@
+"""The setting of a claim: what its model fixes apart from the parameters, and which actions fire.
+
+A setting maps keys such as `range Term` to values such as `0..2`. A record from before version 7 has none.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+
+from quorate.analyses.suite.claims.code_comparison import pair_renamings
+from quorate.data.errors import join_names
+from quorate.data.proof_scope import ScopeLimit
+from quorate.data.results import ActionCoverage
+from quorate.language.model import Model
+from quorate.language.networks import DuplicatingNetworkType
+from quorate.language.params import evaluate_constant
+from quorate.language.types import MapType, NetworkType
+
+KINDS = ("constant", "nodes", "range", "capacity", "faults", "durable", "fires")
+
+
+def describe_setting(model: Model, limits: Iterable[ScopeLimit], actions: Iterable[ActionCoverage]) -> dict[str, str]:
+    setting = {}
+    for limit in limits:
+        setting[f"{limit.kind} {limit.name}"] = (
+            "{}..{}".format(*limit.value) if limit.kind == "range" else str(limit.value)
+        )
+    can_crash = "crash" in type(model).fault_actions.values()
+    for name, kind in model._meta.variables.items():
+        if isinstance(kind, NetworkType):
+            setting[f"faults {name}"] = " ".join(_network_faults(kind))
+        elif can_crash and isinstance(kind, MapType):
+            is_durable = evaluate_constant(model._declared[name].durable, model._meta.parameters_in_use)
+            setting[f"durable {name}"] = "yes" if is_durable else "no"
+    # The steps of a transaction have generated names, which any edit can change.
+    written = (action for action in actions if action.label == action.name)
+    return setting | {f"fires {action.name}": "yes" if action.generated else "no" for action in written}
+
+
+def _network_faults(network: NetworkType) -> Iterator[str]:
+    if network.form == "set" or network.loss:
+        yield "loss"
+    if network.form == "set" or isinstance(network, DuplicatingNetworkType):
+        yield "duplication"
+    if network.form != "fifo":
+        yield "reordering"
+
+
+def narrower_setting(old: Mapping[str, str], new: Mapping[str, str], *, has_other_parameters: bool) -> list[str]:
+    """Describe what `new` covers in place of `old`, wherever that is less."""
+    found = {kind: list(_narrowings(kind, _entries(old, kind), _entries(new, kind))) for kind in KINDS}
+    # Sizes follow from the parameters and constants, and the actions that fire follow from everything else.
+    sizes = [] if has_other_parameters or found["constant"] else [*found["nodes"], *found["range"], *found["capacity"]]
+    causes = [*found["constant"], *sizes, *found["faults"], *found["durable"]]
+    if causes or has_other_parameters or not found["fires"]:
+        return causes
+    return [f"only runs without {join_names(found['fires'])}"]
+
+
+def _entries(setting: Mapping[str, str], kind: str) -> dict[str, str]:
+    return {key.partition(" ")[2]: value for key, value in setting.items() if key.partition(" ")[0] == kind}
+
+
+def _narrowings(kind: str, old: Mapping[str, str], new: Mapping[str, str]) -> Iterator[str]:
+    renamed = pair_renamings(list(old), list(new))
+    # An action that is gone may have been merged into a new one.
+    has_replacement = not new or any(new[name] == "yes" for name in new.keys() - old.keys())
+    for name, before in old.items():
+        after = new.get(renamed.get(name, name), "no" if kind == "fires" and not has_replacement else before)
+        if after != before and (text := _narrowing(kind, name, before, after)):
+            yield text
+
+
+def _narrowing(kind: str, name: str, before: str, after: str) -> str | None:
+    match kind:
+        case "constant" if not _is_at_most(before, after):
+            return f"{name}={after} instead of {name}={before}"
+        case "nodes":
+            return f"{name}={after} instead of {name}={before}"
+        case "range":
+            old_low, _, old_high = before.partition("..")
+            low, _, high = after.partition("..")
+            if not (_is_at_most(low, old_low) and _is_at_most(old_high, high)):
+                return f"{name} in {after} instead of {before}"
+        case "capacity" if not _is_at_most(before, after):
+            return f"a capacity of {after} instead of {before} for {name}"
+        case "faults" if missing := [fault for fault in before.split() if fault not in after.split()]:
+            return f"{name} without {join_names(missing)}"
+        case "durable" if after == "yes":
+            return f"only crashes that keep {name}"
+        case "fires" if after == "no":
+            return name
+    return None
+
+
+def _is_at_most(left: str, right: str) -> bool:
+    try:
+        return int(left) <= int(right)
+    except ValueError:
+        return False
