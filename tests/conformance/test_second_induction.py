@@ -25,6 +25,7 @@ from quorate import (
     step_invariant,
 )
 from quorate.analyses.prove.goals import select_goals
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized import instantiation_hints
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
@@ -39,6 +40,7 @@ from quorate.analyses.prove.parameterized.validation.subjects import EncodingMis
 from quorate.compiler.build import ModelBuild
 from quorate.data.validation import InductionReach
 from quorate.host.cache import ResultStore
+from quorate.host.deadline import Deadline
 from quorate.language.loading.finder import find_model
 
 pytestmark = pytest.mark.never_sampled
@@ -51,9 +53,8 @@ def prove(model, free=None, **build_options):
     selection = select_goals(build.model, None, None, ())
     free = list(build.model.parameters()) if free is None else free
     return prove_parameterized(
-        build, selection.goals, selection.candidates, free,
-        query_time=10, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        build, selection.goals, selection.candidates, free, ProofOptions(query_time=10), Deadline()
+    )
 
 
 def check_again(model, budget=INDUCTION_BUDGET, interrupted=lambda: False, grow=None):

@@ -11,6 +11,7 @@ import z3
 
 import quorate
 from quorate import Model, Node, Param, Set, action, invariant, require
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
@@ -19,6 +20,7 @@ from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.unproved import ValuesNotCovered
 from quorate.data.verdict import Inconclusive, Proved, Violated
+from quorate.host.deadline import Deadline
 from quorate.language.loading.finder import find_model
 from quorate_invariants.raft import election_safety
 from quorate_models.flexible_paxos import FlexiblePaxos
@@ -46,9 +48,13 @@ def proved(model, names, query_time=120):
     """Return the names of the given properties that are proved for all parameter values."""
     by_name = {prop.name: prop for prop in model.model_properties()}
     outcome = prove_parameterized(
-        ModelBuild(model()), [by_name[name] for name in names], model.model_lemmas(), numbers(model),
-        query_time=query_time, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        ModelBuild(model()),
+        [by_name[name] for name in names],
+        model.model_lemmas(),
+        numbers(model),
+        ProofOptions(query_time=query_time),
+        Deadline(),
+    )
     assert not outcome.unsupported, outcome.unsupported
     assert not outcome.dead_actions
     return [result.name for result in outcome.goals]
@@ -159,10 +165,8 @@ def test_unencodable_declaration_is_rejected_with_its_location():
         goals,
         (),
         numbers(model),
-        query_time=1,
-        workers=1,
-        stopped=lambda: True,
-        report=lambda line: None,
+        ProofOptions(query_time=1),
+        Deadline(0),
     )
     assert not outcome.goals
     assert outcome.unsupported[0].span.source_line().strip().startswith("LeaderEpoch = ")

@@ -27,9 +27,11 @@ from quorate import (
     require,
 )
 from quorate.analyses.prove.cti import holds_natively
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.small_instance_check import small_instances
 from quorate.compiler.build import ModelBuild
+from quorate.host.deadline import Deadline
 
 pytestmark = pytest.mark.never_sampled
 
@@ -486,9 +488,8 @@ def claims(model, word):
 def test_exactly_the_true_invariants_are_proved(model):
     free = [name for name, one in model.parameters().items() if one.choices is None]
     proof = prove_parameterized(
-        ModelBuild(model()), model.model_properties(), (), free, query_time=1, workers=1, stopped=lambda: False,
-        report=lambda line: None,
-    )  # fmt: skip
+        ModelBuild(model()), model.model_properties(), (), free, ProofOptions(query_time=1), Deadline()
+    )
     assert {goal.name for goal in proof.goals} == claims(model, "true_")
 
 

@@ -6,11 +6,13 @@ import pytest
 
 import quorate
 from quorate.analyses.disk_search.resume_key import compute_resume_key
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
+from quorate.host.deadline import Deadline
 from quorate_models.raft import CommitsOlderTerms, DoubleVote, Raft, bugs
 from quorate_models.raft.history import TermHistory
 from quorate_models.raft.state_machine import StateMachines
@@ -27,9 +29,8 @@ def prove_for_any(model, name):
     # The entries of `lemmas` carry the properties' `uses`.
     goal = {prop.name: prop for prop in (*model.model_properties(), *model.lemmas)}[name]
     return prove_parameterized(
-        ModelBuild(model()).with_history(), [goal], model.model_lemmas(), SIZES,
-        query_time=60, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        ModelBuild(model()).with_history(), [goal], model.model_lemmas(), SIZES, ProofOptions(), Deadline()
+    )
 
 
 @pytest.mark.full

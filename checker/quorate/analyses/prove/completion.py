@@ -44,17 +44,10 @@ MAX_ASSUMPTIONS = 3
 class ProofCompletion:
     """The `best` attempt so far, the `selection` with its inferred lemmas, and what is known about the rest."""
 
-    def __init__(
-        self,
-        session: ProofSession,
-        build: ModelBuild,
-        options: ProofOptions,
-        selection: GoalSelection,
-        best: ProofAttempt,
-    ) -> None:
+    def __init__(self, session: ProofSession, build: ModelBuild, selection: GoalSelection, best: ProofAttempt) -> None:
         self.session = session
         self.build = build
-        self.options = options
+        self.options = options = session.options
         self.selection = selection
         self.best = best
         self.optional = tuple(options.for_any)
@@ -72,13 +65,14 @@ class ProofCompletion:
         if isinstance(self.best.verdict, Proved):
             self._rule_out_none()
 
-    def findings(self) -> dict[str, object]:
-        """Return the fields of `ProofResult` that explain an incomplete proof."""
-        return {
-            "why_no_lemmas": self.why_no_lemmas,
-            "missing_lemma": self.missing_lemma,
-            "false_elsewhere": self.false_elsewhere,
-        }
+    def with_findings(self, result: ProofResult) -> ProofResult:
+        """Add the fields that explain an incomplete proof."""
+        return replace(
+            result,
+            why_no_lemmas=self.why_no_lemmas,
+            missing_lemma=self.missing_lemma,
+            false_elsewhere=self.false_elsewhere,
+        )
 
     def _open_goals(self) -> list[Property]:
         """Return the goals without a parameterized proof or, if none is possible, without any proof."""
@@ -89,7 +83,7 @@ class ProofCompletion:
         return [prop for prop in self.session.goals if prop.name not in proved]
 
     def _attempt(self) -> ProofAttempt:
-        return self.session.attempt_proof(self.build, self.options.unbounded, self.optional, self.options.explore_time)
+        return self.session.attempt_proof(self.build, self.optional)
 
     # -- other parameter values
 
@@ -182,7 +176,7 @@ class ProofCompletion:
         others = [prop for prop in self.session.candidates if prop not in goals and prop.kind == "invariant"]
         parameters = () if general.is_out_of_reach else tuple(free)
         inference = LemmaInference(
-            self.build, goals, others, parameters, self.session.spaces, self.budget, self.session.log
+            self.build, goals, others, parameters, self.session.spaces, self.budget, self.options.on_progress
         )
         # The lemmas that inference finds are proved afterwards, so its guesses are no part of the proof.
         with saving_queries(None):
@@ -224,7 +218,7 @@ class ProofCompletion:
             return
         sources = not_none_lemmas(self.build, failures, {prop.name for prop in self.session.candidates})
         guesses = {lemma: source for source in sources for lemma in self._compiled(source)}
-        seconds = self.session.exploration_seconds(self.options.explore_time)
+        seconds = self.session.exploration_seconds()
         false = {
             item.property
             for item in find_false_lemmas(self.build, list(guesses), self.session.deadline.within(seconds))

@@ -4,9 +4,11 @@ import textwrap
 
 import pytest
 
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized import prover, refusals
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.compiler.build import ModelBuild
+from quorate.host.deadline import Deadline
 from quorate.language.loading.finder import find_model
 
 MODEL = """\
@@ -82,9 +84,14 @@ def model_with(body, tmp_path):
 def blockers(model):
     announced = []
     result = prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), ["nodes"],
-        query_time=60, workers=1, stopped=lambda: True, report=lambda line: None, on_blocker=announced.append,
-    )  # fmt: skip
+        ModelBuild(model),
+        model.model_properties(),
+        (),
+        ["nodes"],
+        ProofOptions(),
+        Deadline(0),
+        on_blocker=announced.append,
+    )
     assert tuple(announced) == result.unsupported
     return [(diagnostic.span.line - FIRST_LINE, diagnostic.hint) for diagnostic in result.unsupported]
 

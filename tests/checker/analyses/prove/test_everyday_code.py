@@ -9,8 +9,10 @@ import pytest
 from validating import skip_validation, validate_fully
 
 from quorate import check
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized import prover, query_solver
 from quorate.compiler.build import ModelBuild
+from quorate.host.deadline import Deadline
 
 pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
@@ -44,9 +46,8 @@ def proved(model, free, monkeypatch):
     # Give up on false claims early. A short `query_time` would also stop true ones on a busy machine.
     monkeypatch.setattr(query_solver, "MAX_SECONDS", 1.0)
     result = prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), free,
-        query_time=60, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        ModelBuild(model), model.model_properties(), (), free, ProofOptions(), Deadline()
+    )
     assert not result.unsupported
     return {goal.name for goal in result.goals}
 

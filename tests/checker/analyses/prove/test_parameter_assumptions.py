@@ -4,11 +4,13 @@ import pytest
 
 import quorate
 from quorate import Assume, Model, Node, Param, Set, action, invariant, require
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized import prover, query_solver, scalar_encodings
 from quorate.analyses.prove.parameterized.small_instance_check import small_instances
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import DeclarationError
 from quorate.data.proof_scope import ParameterRange
+from quorate.host.deadline import Deadline
 
 pytestmark = pytest.mark.never_sampled
 
@@ -20,10 +22,7 @@ def small_resource_limit(monkeypatch):
 
 
 def attempt(model, free):
-    return prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), free,
-        query_time=60, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+    return prover.prove_parameterized(ModelBuild(model), model.model_properties(), (), free, ProofOptions(), Deadline())
 
 
 def group_of(minimum, *, symmetric=True):

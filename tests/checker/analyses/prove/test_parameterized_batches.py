@@ -19,10 +19,12 @@ from quorate import (
     require,
     within,
 )
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.compiler.build import ModelBuild
 from quorate.data.verdict import Violated
+from quorate.host.deadline import Deadline
 
 pytestmark = pytest.mark.slow
 
@@ -167,9 +169,13 @@ class DoublesLog(Window):
 
 def prove_for_any(model):
     return prove_parameterized(
-        ModelBuild(model()), model.model_properties(), model.model_lemmas(), list(model.parameters()),
-        query_time=3, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        ModelBuild(model()),
+        model.model_properties(),
+        model.model_lemmas(),
+        list(model.parameters()),
+        ProofOptions(query_time=3),
+        Deadline(),
+    )
 
 
 @pytest.mark.parametrize("model", [Batches, QueuedBatches, Window])

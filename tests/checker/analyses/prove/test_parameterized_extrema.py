@@ -4,11 +4,13 @@ import pytest
 from validating import validate_fully
 
 from quorate import Int, Map, Message, Model, Network, Node, Option, Param, Seq, action, invariant
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized import comprehensions, extrema, prover, query_solver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.unordered_comprehensions import IterationOrder
 from quorate.analyses.prove.parameterized.validation.subjects import EncodingMismatch
 from quorate.compiler.build import ModelBuild
+from quorate.host.deadline import Deadline
 
 pytestmark = pytest.mark.never_sampled
 
@@ -21,9 +23,8 @@ def small_resource_limit(monkeypatch):
 
 def attempt(model):
     return prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), ["nodes"],
-        query_time=60, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        ModelBuild(model), model.model_properties(), (), ["nodes"], ProofOptions(), Deadline()
+    )
 
 
 def proved(model):

@@ -22,6 +22,7 @@ from quorate import (
     invariant,
     require,
 )
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized import majorities, node_sets
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
@@ -29,15 +30,15 @@ from quorate.analyses.prove.parameterized.validation.structure import FiniteStru
 from quorate.analyses.prove.parameterized.validation.subjects import EncodingMismatch
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
+from quorate.host.deadline import Deadline
 
 pytestmark = pytest.mark.slow
 
 
 def proved(model, free=("servers",), query_time=1):
     result = prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), free,
-        query_time=query_time, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        ModelBuild(model), model.model_properties(), (), free, ProofOptions(query_time=query_time), Deadline()
+    )
     assert not result.unsupported
     return {goal.name for goal in result.goals}
 

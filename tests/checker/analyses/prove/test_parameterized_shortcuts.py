@@ -20,18 +20,17 @@ from quorate import (
     require,
     step_invariant,
 )
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized.instantiation_hints import skolemize_and_mark
 from quorate.analyses.prove.parameterized.prover import prove_parameterized
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
+from quorate.host.deadline import Deadline
 
 
 def prove_for_any(model, goals, free):
-    return prove_parameterized(
-        ModelBuild(model), goals, (), free,
-        query_time=1, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+    return prove_parameterized(ModelBuild(model), goals, (), free, ProofOptions(query_time=1), Deadline())
 
 
 class Door(Model):

@@ -30,12 +30,14 @@ from quorate import (
     require,
     within,
 )
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized import parametric_model, prover
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
 from quorate.data.proof_scope import ParameterRange, ProofScope
 from quorate.data.reasons.unproved import PossibleCti
+from quorate.host.deadline import Deadline
 from quorate.language.types import SeqType, Type
 from quorate_reports.text.proof_scope import format_full_scope
 
@@ -47,9 +49,8 @@ FIFTY = 50
 def attempt(model):
     build = ModelBuild(model).with_history()
     return prover.prove_parameterized(
-        build, model.model_properties(), model.model_lemmas(), ["k"],
-        query_time=2, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        build, model.model_properties(), model.model_lemmas(), ["k"], ProofOptions(query_time=2), Deadline()
+    )
 
 
 def is_proved_outright(model):

@@ -26,6 +26,7 @@ from quorate import (
     require,
     step_invariant,
 )
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized import (
     cardinality,
     loops,
@@ -41,6 +42,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 from quorate.data.verdict import Proved
 from quorate.host import deadline
+from quorate.host.deadline import Deadline
 from quorate.language.types import SeqType
 from quorate.smt.terms import int_lt
 
@@ -49,9 +51,8 @@ pytestmark = pytest.mark.never_sampled
 
 def attempt(model):
     return prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), ["nodes"],
-        query_time=2, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        ModelBuild(model), model.model_properties(), (), ["nodes"], ProofOptions(query_time=2), Deadline()
+    )
 
 
 def validated(model):

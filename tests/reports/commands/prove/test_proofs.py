@@ -232,15 +232,17 @@ def test_quiet_proof_prints_one_line(quorate, pairs):
 
 
 def test_options_are_forwarded_to_prove(quorate, pairs, proving, monkeypatch):
-    seen = {}
-    monkeypatch.setattr("quorate.analyses.prove.prove.prove", lambda model, **options: seen.update(options) or proving)
+    seen = []
+    monkeypatch.setattr("quorate.analyses.prove.prove._prove_properties", lambda *given: seen.extend(given) or proving)
     times = ["--query-time", "5s", "--max-time", "2m", "--workers", "3", "--k", "2"]
     quorate("prove", f"{pairs}:Pair", "--without", "small", "-p", "top=any", *times, "--only", "full")
-    assert {name: seen[name] for name in seen if name not in ("on_progress", "interrupted")} == {
-        "properties": ("full",), "lemmas": None, "without": ("small",), "unbounded": ("top",), "for_any": (),
+    _, options, properties, without, _, save_queries = seen
+    assert (properties, without, save_queries) == (("full",), ("small",), None)
+    expected = {
+        "lemmas": None, "unbounded": ("top",), "for_any": (),
         "query_time": 5, "max_time": 120, "workers": 3, "k": 2, "lemma_time": 0, "liveness_time": 1,
-        "save_queries": None,
     }  # fmt: skip
+    assert {name: getattr(options, name) for name in expected} == expected
 
 
 def test_interrupted_proof_is_inconclusive_with_partial_result(pairs):

@@ -13,7 +13,7 @@ from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.data.reasons.parameterized import LemmasStalled, LemmasTimedOut
 from quorate.language.loading.finder import find_model
 
-STALL_LIMIT = "quorate.analyses.prove.prove.STALL_SECONDS"
+STALL_LIMIT = "quorate.analyses.prove.defaults.STALL_SECONDS"
 # Each alarm needs a lemma of its own.
 ALARMS = """\
 from quorate import *
@@ -94,6 +94,12 @@ def test_encoding_the_model_cannot_outlast_the_budget(alarms, monkeypatch, lemma
     """Regression: inference encoded a model for minutes, whatever its budget."""
     monkeypatch.setattr(work_budget, "TERM_RATE", 0.1)
     assert prove(alarms, lemma_time=lemma_time, workers=1).why_no_lemmas == reason
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("generalize", [False, True])
+def test_a_budget_of_zero_infers_nothing(alarms, generalize):
+    assert prove(alarms, generalize=generalize, lemma_time=0, workers=1).verdict.name == "inconclusive"
 
 
 def test_the_help_states_the_default_budget(quorate):
