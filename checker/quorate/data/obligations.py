@@ -79,3 +79,10 @@ class IncompleteUses:
     def __str__(self) -> str:
         names = ", ".join(f'"{name}"' for name in (*self.listed, *self.missing))
         return f"{self.property} also needs {join_names(self.missing)}; to save that search, write uses=[{names}]"
+
+
+class EarlyCounterexample(str):
+    """A progress message with the `trace` on which the written lemmas fail, sent before inference starts."""
+
+    __slots__ = ("trace",)
+    trace: Trace

@@ -25,7 +25,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.ir_digest import system_digest
 from quorate.data.errors import LoadError
 from quorate.data.next_steps import ASSUMPTION_NAME, FalseElsewhere, MissingLemma
-from quorate.data.obligations import Diagnosis, Finding
+from quorate.data.obligations import Diagnosis, EarlyCounterexample, Finding
 from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.parameterized import InferenceFailure
 from quorate.data.results import FoundLemma
@@ -61,6 +61,8 @@ class ProofCompletion:
     def run(self, *, has_false_lemma: bool) -> None:
         self._narrow_scope()
         if self._may_infer() and not (has_false_lemma and self._earlier_failure().read() is not None):
+            if not has_false_lemma:
+                self._announce_counterexample()
             self._infer_for_goals()
         if isinstance(self.best.verdict, Proved):
             self._rule_out_none()
@@ -149,6 +151,21 @@ class ProofCompletion:
         if not self._open_goals() or is_violated or is_broken:
             return False
         return not self.session.record_if_cut_short("lemma inference")
+
+    def _announce_counterexample(self) -> None:
+        """Report where the written lemmas fail. Without any, a failure before inference is expected."""
+        if not (self.options.lemmas or self.build.model._meta.model_lemmas()):
+            return
+        # A diagnosed obligation is the cause of the goals' own counterexamples.
+        traces = [item.trace for item in self.best.diagnosis.obligations if item.trace is not None]
+        proofs = [result.proof for result in self.best.goal_results.values()]
+        traces += [proof.cti.trace for proof in proofs if proof is not None and proof.cti is not None]
+        if traces:
+            trace = traces[0]
+            kind = "counterexample to induction" if trace.kind == "induction" else "counterexample"
+            message = EarlyCounterexample(f"not proved yet: {trace.property} has a {kind}")
+            message.trace = trace
+            self.options.on_progress(message)
 
     def _earlier_failure(self) -> CacheEntry:
         """Return the entry that exists if inference has failed with these hypotheses.

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 import quorate
 from quorate.analyses.prove.defaults import free_parameters
 from quorate.data.errors import Exit, ParameterError, UsageError, did_you_mean
+from quorate.data.obligations import EarlyCounterexample
 from quorate.data.proof_results import ProofResult, SkippedProperty
 from quorate.data.quantities import parse_count, parse_seconds
 from quorate.data.results import CheckResult, FoundLemma
@@ -48,6 +49,8 @@ from quorate_reports.formats.check_json import check_to_data
 from quorate_reports.formats.proof_json import proof_result_to_data, skipped_to_data
 from quorate_reports.text.console import BAD, WARN, TextPage
 from quorate_reports.text.result import counterexamples, write_bmc_report, write_warnings
+from quorate_reports.text.trace import write_trace
+from quorate_reports.text.values import printable
 
 if TYPE_CHECKING:
     from quorate.language.model import Model
@@ -109,6 +112,9 @@ class ProveOptions:
         "--max-depth", "With bmc: check runs of up to K states.  [default: 10]", metavar="K", group=LIMITS
     )
     find_lemmas: bool = option("--find-lemmas", "Infer lemmas, ignoring those that the model declares.", default=False)
+    no_infer: bool = option(
+        "--no-infer", "Use only the written lemmas, after testing them on reachable states.", default=False
+    )
     save: Path | None = option(
         "--save", "Write the inferred lemmas to this Python file.", metavar="FILE", type=Path, rerun=False
     )
@@ -142,6 +148,7 @@ class ProveOptions:
 OPTION_FLAGS = {
     "with_lemmas": "--with",
     "without": "--without",
+    "no_infer": "--no-infer",
     "k": "--k",
     "query_time": "--query-time",
     "max_depth": "--max-depth",
@@ -149,7 +156,7 @@ OPTION_FLAGS = {
     "save_queries": "--save-queries",
 }
 MODE_OPTIONS = {
-    "--engine induction": {"with_lemmas", "without", "k", "query_time", "workers", "save_queries"},
+    "--engine induction": {"with_lemmas", "without", "no_infer", "k", "query_time", "workers", "save_queries"},
     "--engine bmc": {"max_depth"},
     "--find-lemmas": set[str](),
 }
@@ -213,7 +220,7 @@ class ProveCommand:
             save_queries=self.options.save_queries,
             assignments=self.options.parameters,
             # New lemmas would mask the effect of --without and --k.
-            infers_lemmas=not self.options.without and self.options.k is None,
+            infers_lemmas=not (self.options.no_infer or self.options.without) and self.options.k is None,
             **self.limits,
         )
         if result.diagnosis.error is not None:
@@ -272,11 +279,22 @@ class ProveCommand:
 
     def _run_with_progress(self, engine: Callable[..., Any], instance: Model, **options: Any) -> Any:
         """Call `engine`, showing its progress on a live line unless `--quiet` is set."""
-        show = None if self.options.quiet else lambda at: self.status.show(f"depth {at}" if isinstance(at, int) else at)
+        show = None if self.options.quiet else self._show_progress
         try:
             return engine(instance, on_progress=show, interrupted=self.interrupted, **options)
         finally:
             self.status.clear()
+
+    def _show_progress(self, progress: int | str) -> None:
+        if isinstance(progress, EarlyCounterexample):
+            self.status.clear()
+            self.errors.line(printable(progress))
+            self.errors.blank()
+            write_trace(self.errors, progress.trace)
+            self.errors.blank()
+            self.errors.line("Trying to infer the missing lemmas; `--no-infer` skips this.")
+        else:
+            self.status.show(f"depth {progress}" if isinstance(progress, int) else progress)
 
     # -- interpreting options
 
