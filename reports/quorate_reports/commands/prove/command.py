@@ -67,8 +67,9 @@ class ProveOptions:
     nodes.
 
     Quorate tries to infer missing lemmas. Its budget counts work: 20 s on a fast machine, or a minute on a slow one. It
-    stops early after 5 s without progress, unless --max-time is given. The proofs before and after inference take extra
-    time. If the proof is still incomplete, the counterexample to induction is saved with its diagram.
+    restarts after 5 s without progress and stops the second time, unless --max-time is given. The proofs before and
+    after inference take extra time. If the proof is still incomplete, the counterexample to induction is saved with its
+    diagram.
 
     Liveness properties are proved under the model's fairness. They get a brief attempt and do not affect the exit code,
     unless --only names them.

@@ -9,7 +9,9 @@ import pytest
 from quorate import prove
 from quorate.analyses.prove.defaults import LEMMA_SECONDS, STALL_SECONDS
 from quorate.analyses.prove.lemmas import work_budget
-from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.analyses.prove.lemmas.clause_search import ClauseSearch
+from quorate.analyses.prove.lemmas.inference import LemmaInference
+from quorate.analyses.prove.lemmas.work_budget import SearchStalled, WorkBudget
 from quorate.data.reasons.parameterized import LemmasStalled, LemmasTimedOut
 from quorate.language.loading.finder import find_model
 
@@ -40,6 +42,43 @@ class Alarms(Model):
     @invariant
     def is_silent(self):
         return not self.has_rung
+"""
+VOTING = """\
+from quorate import *
+
+
+class Voting(Model):
+    servers = Param(3)
+    values = Param(2)
+    Server = Node(servers)
+    Value = Node(values)
+    Vote = Message(src=Server, value=Value)
+    network = Network(Vote)
+    voted = Map(Server, Option(Value), init=None, durable=True)
+    tally = Map(Server, Map(Value, Set(Server)), init=set())
+    decided = Map(Server, Option(Value), init=None, durable=True)
+
+    @receive(Vote, s=Server)
+    def count(self, m, s):
+        require(self.decided[s] is None)
+        self.tally[s][m.value].add(m.src)
+        if 2 * len(self.tally[s][m.value]) > self.servers:
+            self.decided[s] = m.value
+
+    @action(s=Server, v=Value)
+    def vote(self, s, v):
+        require(self.voted[s] is None)
+        self.voted[s] = v
+        self.network.send(self.Vote(src=s, value=v))
+
+    @invariant
+    def agreement(self):
+        return all(
+            self.decided[a] == self.decided[b]
+            for a in self.Server
+            for b in self.Server
+            if self.decided[a] is not None and self.decided[b] is not None
+        )
 """
 
 
@@ -100,6 +139,29 @@ def test_encoding_the_model_cannot_outlast_the_budget(alarms, monkeypatch, lemma
 @pytest.mark.parametrize("generalize", [False, True])
 def test_a_budget_of_zero_infers_nothing(alarms, generalize):
     assert prove(alarms, generalize=generalize, lemma_time=0, workers=1).verdict.name == "inconclusive"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("stalls", "reason"), [(1, None), (2, LemmasStalled())])
+def test_a_stalled_search_starts_again_once_without_its_lemmas(tmp_path, monkeypatch, stalls, reason):
+    """Regression: with `count` above `vote` and one crash, the search stalled in a vocabulary that was too weak."""
+    adopted = []
+    original = ClauseSearch.run
+
+    def stalling_run(search):
+        adopted.append(list(search.lemmas))
+        original(search)
+        if len(adopted) <= stalls:
+            raise SearchStalled
+
+    monkeypatch.setattr(ClauseSearch, "run", stalling_run)
+    monkeypatch.setattr(LemmaInference, "explain", lambda _: None)
+    file = tmp_path / "voting.py"
+    file.write_text(VOTING)
+    result = prove(find_model(str(file)), generalize=True, workers=1, cache_dir=tmp_path / "cache")
+    assert result.why_no_lemmas == reason
+    assert result.scope.is_any_size == (reason is None)
+    assert adopted[:2] == [[], []]
 
 
 def test_the_help_states_the_default_budget(quorate):

@@ -6,13 +6,14 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from typing import TypeAlias
 
 from quorate.analyses.prove.cti import replay_trace
 from quorate.analyses.prove.lemmas.clause_search import ClauseSearch
 from quorate.analyses.prove.lemmas.clause_to_python import clause_to_lemma
 from quorate.analyses.prove.lemmas.missing_lemma import find_missing_lemma
 from quorate.analyses.prove.lemmas.parameterized_support import SupportingLemmaFinder
-from quorate.analyses.prove.lemmas.samples import MAX_STATES
+from quorate.analyses.prove.lemmas.samples import MAX_STATES, StateSample
 from quorate.analyses.prove.lemmas.vocabulary import Clause, Vocabulary, load_lemmas
 from quorate.analyses.prove.lemmas.vocabulary_schedule import vocabulary_schedule
 from quorate.analyses.prove.lemmas.work_budget import BudgetExhausted, SearchStalled, WorkBudget
@@ -32,6 +33,7 @@ from quorate.data.results import FoundLemma
 from quorate.host.deadline import DeadlineExceeded
 from quorate.language.properties.base import Property
 
+Schedule: TypeAlias = Iterator[tuple[list[StateSample], Vocabulary, bool]]
 EXPLANATION_SECONDS = 6.0
 """The work for explaining a failure, after the search has used up its budget."""
 
@@ -70,7 +72,7 @@ class LemmaInference:
         try:
             self.fixed += tuple(self._essential_node_counts())
             self.free = [name for name in self.free if name not in self.fixed]
-            self._try_vocabularies()
+            self._search()
         except SearchStalled:
             self.failure = LemmasStalled()
         except (BudgetExhausted, DeadlineExceeded, KeyboardInterrupt):
@@ -102,10 +104,33 @@ class LemmaInference:
             except (LoadError, ParameterError):
                 yield name
 
-    def _try_vocabularies(self) -> None:
+    def _search(self) -> None:
         self.on_progress("inferring lemmas")
+        schedule = vocabulary_schedule(self.build, self.fixed, self.spaces, self.budget)
+        try:
+            self._try_vocabularies(schedule)
+        except SearchStalled:
+            # Without a search, encoding the model has stalled, and would stall again.
+            if self._latest is None or not self._restart(schedule):
+                raise
+
+    def _restart(self, schedule: Schedule) -> bool:
+        """Try the remaining vocabularies without the lemmas of a stalled search. Return True if that proves the goals.
+
+        Whether a search gives up on a weak vocabulary or stalls in it depends on the CTIs that z3 happens to return,
+        and so on the order of the model's methods.
+        """
+        stalled, remaining = self._latest, self.budget.remaining
+        self.on_progress("inferring lemmas: no progress, starting again")
+        with suppress(BudgetExhausted, LoadError):
+            self._try_vocabularies(schedule)
+        # A restart must not cost the later stages their budget, or replace the explanation by one over more atoms.
+        self._latest, self.budget.remaining = stalled, remaining
+        return self.failure is None
+
+    def _try_vocabularies(self, schedule: Schedule) -> None:
         previous: ClauseSearch | None = None
-        for samples, vocab, sliced in vocabulary_schedule(self.build, self.fixed, self.spaces, self.budget):
+        for samples, vocab, sliced in schedule:
             goals = range(len(self.goals))
             search = ClauseSearch(samples, vocab, self.properties, goals, self.budget, self.on_progress, sliced=sliced)
             if previous is not None:
