@@ -63,3 +63,22 @@ def test_a_bug_at_a_nearby_size_is_reported(new):
 def test_a_broken_model_gets_no_suite(new):
     assert "quorate check room.py" in new("True").err
     assert not Path("mine").exists()
+
+
+@pytest.mark.slow
+def test_a_size_that_only_covering_reaches_uses_it(quorate, monkeypatch):
+    monkeypatch.setattr("quorate_reports.commands.new.model_suite.MAX_NEARBY_STATES", 20)
+    Path("notes.py").write_text(
+        "from quorate import *\n"
+        "class Notes(Model):\n"
+        "    kinds = Param(4)\n"
+        "    Note = Message(n=Int(1, kinds))\n"
+        "    net = Network(Note)\n"
+        "    @action(n=Int(1, kinds))\n"
+        "    def post(self, n): self.net.send(self.Note(n=n))\n"
+        "    @receive(Note)\n"
+        "    def read(self, m): assert m.n > 0\n"
+    )
+    assert quorate("new", "mine", "--like", "notes.py").code == 0
+    tables = Path("mine/quorate.toml").read_text().split("[[check]]")[1:]
+    assert ['strategy = "cover"' in table for table in tables] == [False, False, True]

@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
+from functools import partial
 from pathlib import Path, PurePosixPath
 
 import quorate
+from quorate.analyses.check.cover.refusals import covering_applies
 from quorate.analyses.suite.config import SUITE_FILENAME
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, LoadError, ParameterError, UsageError
+from quorate.data.results import CheckResult, Strategy
 from quorate.host import shell
 from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.loading.finder import find_model, split_spec
@@ -17,6 +22,7 @@ from quorate.language.model import Model
 from quorate_reports.commands.new.protocol_copy import GITIGNORE, SUITE_HEADER
 
 MAX_NEARBY_STATES = 2_000_000
+MAX_NEARBY_COVERING_STATES = 100_000
 """A nearby size with more states is left out, so that the suite stays fast."""
 
 
@@ -50,23 +56,34 @@ class SuiteDraft:
         return {PurePosixPath(path.relative_to(folder).as_posix()): path.read_bytes() for path in sorted(paths)}
 
     def _searches(self) -> Iterator[str]:
-        result = quorate.check(self.model, interrupted=self.interrupted)
+        result = quorate.check(self.model, strategy="auto", interrupted=self.interrupted)
         if result.exit_code != Exit.HOLDS and not self.interrupted():
             message = f"{self.model.__name__} does not pass its check, so it has no baseline to record"
             raise UsageError(message, hint=shell.join_command(["quorate", "check", self.spec]))
-        yield self._check_table("default size", {})
+        yield self._check_table("default size", {}, result.strategy)
+        prefers_covering = result.strategy == "cover"
         for name, value in _nearby_sizes(self.model()):
             try:
-                nearby = self.model(**{name: value})
-                result = quorate.check(nearby, max_states=MAX_NEARBY_STATES, interrupted=self.interrupted)
+                result = self._check_nearby(ModelBuild(self.model(**{name: value})), prefers_covering=prefers_covering)
             except (ParameterError, LoadError):
                 # The model does not exist at this size.
                 continue
             if result.exit_code == Exit.HOLDS:
-                yield self._check_table(f"{name}={value}", {name: value})
+                yield self._check_table(f"{name}={value}", {name: value}, result.strategy)
             elif not self.interrupted():
                 command = shell.join_command(["quorate", "check", self.spec, "-p", f"{name}={value}"])
                 self.report(f"{name}={value} is left out, because its verdict is {result.verdict.name}: {command}")
+
+    def _check_nearby(self, build: ModelBuild, *, prefers_covering: bool) -> CheckResult:
+        """Use covering where it reaches further. The baseline of an exact search notices more changes."""
+        check = partial(quorate.check, build, interrupted=self.interrupted)
+        exact = None if prefers_covering else check(max_states=MAX_NEARBY_STATES)
+        is_too_large = exact is None or exact.is_stopped_by("states")
+        if is_too_large and covering_applies(build, build.model._meta.model_properties()):
+            # Some properties are refused only during the search.
+            with suppress(UsageError):
+                return check(strategy="cover", max_states=MAX_NEARBY_COVERING_STATES)
+        return check(max_states=MAX_NEARBY_STATES) if exact is None else exact
 
     def _proof(self) -> Iterator[str]:
         goals = [prop.name for prop in self.model._meta.model_properties() if prop._is_provable]
@@ -78,11 +95,13 @@ class SuiteDraft:
         elif not self.interrupted():
             self.report(f"there is no proof for any size yet: {shell.join_command(['quorate', 'prove', self.spec])}")
 
-    def _check_table(self, name: str, parameters: Mapping[str, int | str]) -> str:
+    def _check_table(self, name: str, parameters: Mapping[str, int | str], strategy: Strategy = "exact") -> str:
         lines = ["[[check]]", f"name = {_toml(name)}", f"model = {_toml(self.copied_spec)}"]
         if parameters:
             values = (f"{key if key.isascii() else _toml(key)} = {_toml(value)}" for key, value in parameters.items())
             lines.append(f"parameters = {{ {', '.join(values)} }}")
+        if strategy != "exact":
+            lines.append(f"strategy = {_toml(strategy)}")
         return "\n".join(lines)
 
 

@@ -10,7 +10,7 @@ from functools import cached_property, partial
 from typing import ClassVar, cast
 
 from quorate.analyses.check.auto.work import PER_COVERING_UNIT, SECOND, work_of_steps
-from quorate.analyses.check.cover.refusals import can_cover, validate_cover_model
+from quorate.analyses.check.cover.refusals import can_cover, covering_applies
 from quorate.analyses.check.cover.space import CoveredSpace
 from quorate.analyses.check.partial_graph import search_partial_graph
 from quorate.analyses.simulate.random_search import RandomWalkSearch
@@ -22,7 +22,6 @@ from quorate.data.reasons.inconclusive import MayNotComeToRest
 from quorate.data.results import PropertyResult, SideMethod
 from quorate.data.verdict import Inconclusive, Violated
 from quorate.language.loading.property_selection import non_temporal_properties
-from quorate.search.cover.plan import CoverPlan
 from quorate.search.exploration import Exploration
 from quorate.search.limits import StopAtLimit, stop_verdict
 from quorate.search.options import SearchOptions
@@ -201,20 +200,15 @@ class _CycleEngine(SideEngine):
 def side_engines(exact: Exploration, answers: dict[str, PropertyResult], stack: ExitStack) -> list[SideEngine]:
     """Return the engines that apply to a check. `stack` closes them."""
     kinds: dict[type[SideEngine], bool] = {
-        _CoveringEngine: _covering_applies(exact),
+        _CoveringEngine: _can_cover_some_property(exact),
         _WalkEngine: bool(exact.initial.states) and not exact.options.keep_going,
         _CycleEngine: any(prop.is_temporal for prop in exact.selected),
     }
     return [stack.enter_context(closing(kind(exact, answers))) for kind, applies in kinds.items() if applies]
 
 
-def _covering_applies(exact: Exploration) -> bool:
-    """Return True if covering can decide some property, and compares some messages by inclusion."""
+def _can_cover_some_property(exact: Exploration) -> bool:
     selected = tuple(prop for prop in exact.selected if can_cover(exact.model, prop))
     if exact.options.deadlock or exact.initial.stopped is not None or (exact.selected and not selected):
         return False
-    try:
-        validate_cover_model(exact.build, selected)
-    except UsageError:
-        return False
-    return bool(CoverPlan(exact.build.system(selected), exact.model._meta.variables, lambda name: None).channels)
+    return covering_applies(exact.build, selected)

@@ -15,6 +15,7 @@ from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_steps import UNCAUGHT
 from quorate.language.types import version_types
+from quorate.search.cover.plan import CoverPlan
 from quorate.search.options import SearchOptions
 
 USE_EXACT = "use --strategy exact"
@@ -62,6 +63,15 @@ def validate_cover_model(build: ModelBuild, selected: Sequence[Property]) -> Non
     for site in build.system(selected).sites:
         if site.kind.startswith(UNCAUGHT):
             raise refusal("a transaction that may end in an uncaught error", site.span)
+
+
+def covering_applies(build: ModelBuild, selected: Sequence[Property]) -> bool:
+    """Return True if covering can decide the properties, and compares some messages by inclusion."""
+    try:
+        validate_cover_model(build, selected)
+    except UsageError:
+        return False
+    return bool(CoverPlan(build.system(selected), build.model._meta.variables, lambda name: None).channels)
 
 
 def refusal(subject: str, span: Span | None) -> UsageError:
