@@ -36,7 +36,7 @@ runs:
       env:
         SUITE: ${{ inputs.suite }}
         RECEIPTS: ${{ inputs.receipts }}
-        BASE: ${{ github.event.pull_request.base.sha || github.event.merge_group.base_sha }}
+        BASE: ${{ github.event.pull_request.base.sha || github.event.merge_group.base_sha || (!github.event.created && github.event.before) || '' }}
         MERGE: ${{ github.event_name == 'pull_request' && github.sha || '' }}
         XDG_CACHE_HOME: ${{ runner.temp }}/quorate-cache
       run: |
@@ -74,16 +74,20 @@ runs:
           parents=($(git cat-file commit HEAD | sed -n '1,/^$/s/^parent //p'))
           if (( ${#parents[@]} == 2 )); then BASE=${parents[0]}; fi
         fi
-        # If the fetch fails, Quorate reports the revision as missing.
+        # An edit is compared with the commit that last changed the baseline, which may be of any age.
+        # If a fetch fails, Quorate reports what is missing.
+        if [[ $(git rev-parse --is-shallow-repository 2> /dev/null) = true ]]; then
+          git fetch --quiet --no-tags --no-recurse-submodules --unshallow origin "$(git rev-parse HEAD)" || true
+        fi
         if [[ -n $BASE ]] && ! git cat-file -e "$BASE" 2> /dev/null; then
-          git fetch --quiet --no-tags --depth=1 origin "$BASE" || true
+          git fetch --quiet --no-tags origin "$BASE" || true
         fi
 
         # The suite draws its own counterexamples in the summary, so its traces are kept apart from the others.
         if [[ -z $SUITE && $RECEIPTS = *[![:space:]]* ]] && has_no_suite; then
           echo 'The project has no suite, so only the receipts are checked.'
         else
-          quorate test ${SUITE:+"$SUITE"} ${BASE:+--base "${BASE:0:12}"} --format github --out quorate-out/suite || code=$?
+          quorate test ${SUITE:+"$SUITE"} ${BASE:+--base "$BASE"} --format github --out quorate-out/suite || code=$?
         fi
 
         while IFS= read -r line; do

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Exit, Span
+from quorate_reports.commands.suite.github import cut_to_limit
 from quorate_reports.formats.github import annotation
 
 yaml = pytest.importorskip("yaml")
@@ -160,13 +161,21 @@ def test_a_checkout_may_be_in_a_subfolder(run_action, tmp_path, monkeypatch):
         git("-C", "origin", "commit", "--allow-empty", "-m", message)
     base = git("-C", "origin", "rev-parse", "HEAD~1")
     git("clone", "--depth=1", (tmp_path / "origin").as_uri(), "app")
-    install_fake_quorate("")
-    run_action("", base=base, suite="app")
+    install_fake_quorate('echo "$@"')
+    done, _ = run_action("", base=base, suite="app")
+    assert f"--base {base} " in done.stdout
+    assert git("-C", "app", "rev-parse", "--is-shallow-repository") == "false"
     assert git("-C", "app", "cat-file", "-t", base) == "commit"
 
     Path("app/m.py").touch()
     monkeypatch.setenv("GITHUB_WORKSPACE", str(tmp_path))
     assert annotation("error", "", title="", span=Span("app/m.py", 1, 0, 1, 0)).startswith("::error file=m.py,")
+
+
+def test_a_long_summary_is_cut_and_its_code_block_is_closed():
+    summary = cut_to_limit("**Broken**\n```diff\n" + "+ größe\n" * 200_000 + "```\n")
+    assert len(summary.encode()) <= SUMMARY_LIMIT
+    assert "+ größe\n```\n\nThis summary was cut" in summary
 
 
 def test_a_long_annotation_keeps_its_start_and_its_end():

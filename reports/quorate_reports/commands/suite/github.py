@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -46,7 +47,22 @@ def write_for_github(report: SuiteReport, text: SuiteTextWriter) -> None:
             OptionalStep(f"{path} cannot be written", text.report_error),
             Path(path).open("a", encoding="utf-8", errors="backslashreplace") as file,
         ):
-            file.write(summary)
+            file.write(cut_to_limit(summary))
+
+
+def cut_to_limit(summary: str) -> str:
+    """Return the start of a job summary, because GitHub discards one that is too large."""
+    content = summary.encode(errors="backslashreplace")
+    if len(content) <= MAX_SUMMARY_BYTES:
+        return summary
+    lines = content[:MAX_SUMMARY_BYTES].decode(errors="ignore").split("\n")[:-1]
+    open_fence = ""
+    for line in lines:
+        if open_fence and line == open_fence:
+            open_fence = ""
+        elif not open_fence and (fence := re.fullmatch(r"(`{3,})\w*", line)):
+            open_fence = fence[1]
+    return "\n".join([*lines, open_fence, "", "This summary was cut. The log and the HTML report have the rest.", ""])
 
 
 def github_annotations(report: SuiteReport) -> Iterator[str]:
