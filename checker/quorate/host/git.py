@@ -35,9 +35,9 @@ def abbreviate(folder: Path, commit: str) -> str:
     return short if find_commit(folder, short) == commit else commit
 
 
-def last_change(root: Path, name: str) -> str | None:
+def last_change(root: Path, name: str, until: str = "HEAD") -> str | None:
     """Return the last commit that changed a file, or None if none did."""
-    return _text(root, "rev-list", "-1", "HEAD", "--", f":(literal){name}") or None
+    return _text(root, "rev-list", "-1", until, "--", f":(literal){name}") or None
 
 
 def is_cut_off(folder: Path, commit: str) -> bool:

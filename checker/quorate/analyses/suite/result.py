@@ -48,6 +48,8 @@ class SuiteResult(Renderable):
     left_out: int = 0
     is_partial: bool = False
     """True if `only` left out some checks."""
+    lacks_history: bool = False
+    """True if an edit was not compared with its recorded version, because the clone is shallow."""
     vacuous: tuple[VacuousInvariant, ...] | None = None
     changes: tuple[BehaviorChange, ...] = ()
     base: BaseComparison | None = None

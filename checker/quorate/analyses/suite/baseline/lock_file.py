@@ -27,6 +27,7 @@ FIRST_VERSION_WITH_CLAIMS = 5
 HEADER = "# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code."
 LOSS_PREFIX = "# Lost claim, accepted by --update: "
 REGENERATE_HINT = "run `quorate test --update --all` to regenerate it"
+MERGE_HINT = "run `quorate test --update-behavior --all`, which keeps the claims of both sides"
 COUNT_FIELDS = ("generated", "distinct", "depth", "terminal", "cut")
 
 
@@ -50,12 +51,12 @@ class CheckRecord:
 
 @dataclass(frozen=True)
 class Baseline:
-    """The `records` of a suite by check name. `conflicts` names those that an unresolved merge has left ambiguous."""
+    """The `records` of a suite by check name. `conflicts` has "their" side of those that a merge left ambiguous."""
 
     records: Mapping[str, CheckRecord] = field(default_factory=dict)
     version: int | None = None
     """None if there is no file."""
-    conflicts: tuple[str, ...] = ()
+    conflicts: Mapping[str, CheckRecord] = field(default_factory=dict)
     damage: str | None = None
     """The reason why an update ignores the existing file."""
     accepted_losses: tuple[str, ...] = ()
@@ -71,12 +72,12 @@ def read_baseline(path: Path, *, allows_conflicts: bool = False) -> Baseline:
         sides = split_conflicts(text, path)
         if sides is None:
             return parse_baseline(text, path)
-        if not allows_conflicts:
-            raise UsageError(f"{path} has an unresolved merge conflict")
         ours, theirs = (parse_baseline(side, path) for side in sides)
     except UsageError as error:
         raise UsageError(error.message, hint=REGENERATE_HINT) from None
-    conflicts = tuple(name for name, record in ours.records.items() if theirs.records.get(name, record) != record)
+    if not allows_conflicts:
+        raise UsageError(f"{path} has an unresolved merge conflict", hint=MERGE_HINT)
+    conflicts = {name: record for name, record in theirs.records.items() if ours.records.get(name, record) != record}
     return Baseline({**theirs.records, **ours.records}, ours.version, conflicts, accepted_losses=_accepted_losses(text))
 
 
