@@ -28,6 +28,7 @@ from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
+from quorate.analyses.suite.unrecorded_claims import declared_checks, unrecorded_claims
 from quorate.data.errors import UsageError
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import AbortableStep
@@ -64,12 +65,13 @@ def compare_with_base(
             records = previous.base_baseline(suite.lock).records
             own = [item for item in outcomes if item.check.origin.suite == suite.path]
             passed = [item for item in own if not item.problems]
-            review.examine_edits(records, passed)
+            review.examine_edits(records, passed, [previous.recorded_by_base(suite), previous])
             review.compare_claims(suite, records, passed)
             review.compare_behavior(records, passed, with_steps=len(passed) == len(own))
+            review.compare_unrecorded_claims(suite, records, passed)
     gained = tuple(dict.fromkeys(review.gained))
     notes = tuple(dict.fromkeys(review.notes))
-    return BaseComparison(str(previous.base), tuple(review.changed), tuple(review.lost), gained, notes)
+    return BaseComparison(str(previous.base), tuple(review.changed), tuple(dict.fromkeys(review.lost)), gained, notes)
 
 
 class _BaseReview:
@@ -84,9 +86,11 @@ class _BaseReview:
         self.notes: list[str] = []
         self.edits: dict[str, EditFindings] = {}
 
-    def examine_edits(self, records: Mapping[str, CheckRecord], passed: Sequence[CheckOutcome]) -> None:
+    def examine_edits(
+        self, records: Mapping[str, CheckRecord], passed: Sequence[CheckOutcome], versions: Sequence[PreviousVersions]
+    ) -> None:
         self.edits = {}
-        examiner = EditExaminer([self.previous], self.interrupted)
+        examiner = EditExaminer(versions, self.interrupted)
         note = f"the edits were not compared with {self.previous.base}: interrupted"
         with AbortableStep(self.interrupted, partial(self.notes.append, note)):
             findings = examiner.examine([(item, find_record(item.check, records)) for item in passed])
@@ -116,6 +120,28 @@ class _BaseReview:
             losses, gains = _compare_claims(check.label, old, new or CheckRecord(), edits)
             self.lost += losses
             self.gained += gains
+
+    def compare_unrecorded_claims(
+        self, suite: Suite, records: Mapping[str, CheckRecord], passed: Sequence[CheckOutcome]
+    ) -> None:
+        """Add the losses of the checks and properties that the base gained after its baseline was written."""
+        previous = self.previous
+        declared = declared_checks(suite, previous.revision(suite.path))
+        self.lost += () if suite.unloadable else removed_checks(suite, declared).values()
+        unrecorded = {}
+        for outcome in passed:
+            check = outcome.check
+            is_comparable = check.name in declared and check.expects_to_hold and not outcome.departures
+            if is_comparable and outcome.claims and previous.is_users_model(check) and previous.has_edits(check):
+                record = unrecorded_claims(outcome, previous.of(check).load(), records.get(check.name, CheckRecord()))
+                if record.claims:
+                    unrecorded[check.name] = record
+        self.examine_edits(unrecorded, passed, [previous])
+        for outcome in passed:
+            if old := unrecorded.get(outcome.check.name):
+                edits = self.edits.get(outcome.check.name, NO_FINDINGS)
+                new = claims_record(outcome, old)
+                self.lost += find_lost_claims(outcome.check.label, old, new, edits, has_same_states=True)
 
     def compare_behavior(
         self, records: Mapping[str, CheckRecord], passed: Sequence[CheckOutcome], *, with_steps: bool

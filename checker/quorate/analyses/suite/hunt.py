@@ -1,4 +1,4 @@
-"""The hunt for a bug behind a lost proof, at parameter values that the suite does not search."""
+"""The hunt for a bug behind a lost proof or an unexercised edit, at parameter values that the suite does not search."""
 
 from __future__ import annotations
 
@@ -8,9 +8,11 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
-from quorate.analyses.suite.claim import rule_of
+from quorate.analyses.suite.claim import EvidenceKind, rule_of
 from quorate.analyses.suite.claims.builder import with_claims
 from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
+from quorate.analyses.suite.previous_version import PreviousVersions
+from quorate.analyses.suite.unverified_edits import UnexercisedEdit
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
 from quorate.data.results import PropertyResult
@@ -27,6 +29,8 @@ HUNT_SECONDS = 120.0
 """The CPU time for all hunts of a run. A check's `max_time` lowers it."""
 LIVENESS_SHARE = 0.25
 """The part of that time that the hunts for safety violations leave to those for liveness, if there are any."""
+EDIT_SHARE = 0.25
+"""The part of that time for unexercised edits, which are weaker evidence of a bug than a lost proof."""
 
 
 class BugHunter:
@@ -57,15 +61,60 @@ class BugHunter:
                 return bugs
         return ()
 
-    def _try_hunt(self, lost: CheckOutcome, liveness: Sequence[str], seconds: float) -> tuple[CheckOutcome, ...]:
+    def find_bugs_in_edits(
+        self, edits: Sequence[UnexercisedEdit], recorded: PreviousVersions
+    ) -> tuple[CheckOutcome, ...]:
+        """Hunt behind the edits that no proof covers, for a violation that the `recorded` version lacks."""
+        if any(outcome.problems for outcome in self.outcomes):
+            return ()
+        seconds = EDIT_SHARE * self.seconds_left
+        for edit in edits:
+            free = self._unproved_parameters(edit.search)
+            if free is None:
+                continue
+            actions = join_names(edit.actions)
+            self.notes.append(f"the edit of {actions} changed no search's counts, so the searches may not exercise it")
+            if not free:
+                self.notes.append(f"{edit.search.check.model} has no integer parameter that a hunt could raise")
+                continue
+            for bug in self._try_hunt(edit.search, (), seconds / len(edits), free):
+                if not recorded.is_violated_too(bug, self.interrupted):
+                    return (bug,)
+                self.notes.append(f"a hunt stopped at a violation that predates the edit: {bug.check.command}")
+        return ()
+
+    def _unproved_parameters(self, search: CheckOutcome) -> list[str] | None:
+        """Return the integer parameters that limit a search's safety claims, or None if proofs lift every limit."""
+        assert search.model is not None
+        values = search.model.values
+        integers = [name for name, value in values.items() if type(value) is int]
+        switches = {name: value for name, value in values.items() if name not in integers}
+        proved: dict[str, set[str]] = {}
+        for outcome in self.outcomes:
+            facts = outcome.model
+            if facts is None or search.model.lineage[0] not in (facts.lineage[0], *facts.observed):
+                continue
+            for claim in outcome.claims:
+                if claim.evidence is EvidenceKind.PROVED and switches.items() <= facts.values.items():
+                    proved.setdefault(claim.subject.name, set()).update(free.name for free in claim.scope.free)
+        safety = self._claimed_properties(search.check, search.check.load_instance())
+        if not safety or any(name not in proved for name in safety):
+            return integers
+        return [size for size in integers if any(size not in proved[name] for name in safety)] or None
+
+    def _try_hunt(
+        self, start: CheckOutcome, liveness: Sequence[str], seconds: float, free: Sequence[str] = ()
+    ) -> tuple[CheckOutcome, ...]:
         with OptionalStep("the hunt for a bug failed", self.notes.append):
-            if seconds > 0 and (bug := self._hunt(lost, liveness, seconds)) is not None:
+            if seconds > 0 and (bug := self._hunt(start, liveness, seconds, free)) is not None:
                 return (bug,)
         return ()
 
-    def _hunt(self, lost: CheckOutcome, liveness: Sequence[str], seconds: float) -> CheckOutcome | None:
-        """Raise the parameters that were `any`, to violate the properties `liveness`, or else any safety property."""
-        check = lost.check
+    def _hunt(
+        self, start: CheckOutcome, liveness: Sequence[str], seconds: float, free: Sequence[str]
+    ) -> CheckOutcome | None:
+        """Raise the parameters that are `free` or `any`, to violate the properties `liveness`, or else safety."""
+        check = start.check
         if self.interrupted():
             self.notes.append("the hunt for a bug was cut short")
             return None
@@ -78,14 +127,15 @@ class BugHunter:
             self.on_progress(f"hunting for a bug: {activity}")
 
         model = without_rules(load_with_faults(check.spec, check.faults), check.origin.notes.design_choices)
-        free, (point,) = check.expand_parameters(model)
+        unbounded, (point,) = check.expand_parameters(model)
+        free = (*free, *unbounded)
         build = ModelBuild(model(**point))
         deadline = Deadline(min(seconds, check.limits.get("max_time", seconds)), self.interrupted, time.process_time)
         if liveness:
             result = hunt_lasso(build, free, liveness, deadline=deadline, on_progress=report)
         else:
             safety = self._claimed_properties(check, build.model)
-            searched = self._searched_values(lost)
+            searched = self._searched_values(start)
             result = hunt(build, free, searched, properties=safety, deadline=deadline, on_progress=report)
         self.seconds_left -= result.seconds
         if result.violation is None:
@@ -108,23 +158,23 @@ class BugHunter:
             check_to_add=format_check(search),
         )
 
-    def _searched_values(self, lost: CheckOutcome) -> list[Mapping[str, int]]:
-        """Return the integer parameters of each passing search of the proof's model or of a subclass."""
-        assert lost.model is not None
+    def _searched_values(self, start: CheckOutcome) -> list[Mapping[str, int]]:
+        """Return the integer parameters of each passing search of a check's model or of a subclass."""
+        assert start.model is not None
         searched: list[Mapping[str, int]] = []
         for outcome in self.outcomes:
             facts = outcome.model
             is_search = outcome.counts is not None and outcome.counterexample is None
-            if is_search and facts is not None and lost.model.lineage[0] in facts.lineage:
+            if is_search and facts is not None and start.model.lineage[0] in facts.lineage:
                 searched.append({name: value for name, value in facts.values.items() if type(value) is int})
         return searched
 
-    def _claimed_properties(self, proof: SuiteCheck, instance: Model) -> list[str]:
+    def _claimed_properties(self, check: SuiteCheck, instance: Model) -> list[str]:
         """Return the safety properties that the suite expects the model to have. It may leave out false ones."""
         results = [
             item
             for outcome in self.outcomes
-            if outcome.check.spec == proof.spec and outcome.check.verdict != "violated"
+            if outcome.check.spec == check.spec and outcome.check.verdict != "violated"
             for item in outcome.properties
         ]
         claimed = {item.name for item in results}

@@ -14,7 +14,7 @@ from quorate.analyses.suite.claim import rule_of
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.divergence import VersionDivergence
-from quorate.data.errors import UsageError
+from quorate.data.errors import QuorateError, UsageError
 from quorate.data.trace import Trace, violation_name
 from quorate.data.verdict import Violated
 from quorate.execution.divergence.compare import OLD_VIOLATION, OldVersion, with_divergence
@@ -31,6 +31,9 @@ from quorate.language.loading.snapshot import SourceSnapshot, active_snapshot
 from quorate.language.model import Model
 
 MAX_OLD_STATES = 200_000
+SHALLOW_CLONE = (
+    "the history is missing from this shallow clone; run `git fetch --unshallow`, or check out with `fetch-depth: 0`"
+)
 
 
 class PreviousVersions:
@@ -59,8 +62,20 @@ class PreviousVersions:
             raise UsageError("git does not track the suite's lock file")
         revision = self._named(git.last_change(head.root, lock.relative_to(head.root).as_posix()) or "HEAD", folder)
         if git.is_cut_off(folder, revision.commit) and self._is_current(revision):
-            raise UsageError("the history is missing from this shallow clone; fetch a revision and pass it as --base")
+            raise UsageError(SHALLOW_CLONE)
         return revision
+
+    def explain_missing_version(self, check: SuiteCheck) -> str | None:
+        """Return the reason why a check's recorded version was not examined, or None if git need not have it."""
+        try:
+            revision = self.revision(check.origin.suite)
+            if git.is_cut_off(revision.root, revision.commit):
+                return SHALLOW_CLONE
+        except QuorateError as error:
+            return SHALLOW_CLONE if error.message == SHALLOW_CLONE else None
+        if not self.is_users_model(check):
+            return None
+        return f"commit {revision.label} has no version that can be compared, as after a squash merge"
 
     def has_edits(self, check: SuiteCheck) -> bool:
         return not self._is_current(self.revision(check.origin.suite))
@@ -78,6 +93,14 @@ class PreviousVersions:
         if former is None:
             raise UsageError(f"it has no {lock.name} in the folder {lock.resolve().parent.name}")
         return parse_baseline(decode_text(revision.read(former), lock), lock)
+
+    def recorded_by_base(self, suite: Suite) -> PreviousVersions:
+        """Return a reader of the commit that wrote the baseline of the revision `base`. Raises QuorateError."""
+        revision = self.revision(suite.path)
+        lock = revision.former_path(suite.lock)
+        assert lock is not None
+        commit = git.last_change(revision.root, lock.relative_to(revision.root).as_posix(), revision.commit)
+        return self if commit in (None, revision.commit) else PreviousVersions(commit, self.current)
 
     def base_records(self, suite: Suite) -> Mapping[str, CheckRecord]:
         """Return a suite's records in the revision `base`, or none. The comparison with it reports any error."""
@@ -140,6 +163,13 @@ class PreviousVersions:
                 divergence = replace(trace.divergence, summary=f"{sentence} {trace.divergence.summary}")
                 return replace(outcome, counterexample=replace(trace, divergence=divergence))
         return outcome
+
+    def is_violated_too(self, outcome: CheckOutcome, interrupted: Callable[[], bool]) -> bool:
+        """Return True if the previous version is known to have the violation that a search found."""
+        trace = self.search_old_version(self.point_at_edit(outcome), interrupted).counterexample
+        if trace is None or trace.divergence is None or trace.divergence.kind == "unknown":
+            return False
+        return trace.divergence.summary.startswith(OLD_VIOLATION.format(self.of(outcome.check).name))
 
     def _compare(self, check: SuiteCheck, trace: Trace) -> Trace:
         errors: list[str] = []

@@ -6,18 +6,20 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import Literal
 
 from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.baseline.lock_file import FIRST_VERSION_WITH_CLAIMS, Baseline, CheckRecord, read_baseline
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claim import LostClaim
 from quorate.analyses.suite.claims.comparison import compare_with_record, find_record, newly_big_checks, removed_checks
-from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS
+from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.further_violations import with_further_violations
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
+from quorate.analyses.suite.unverified_edits import ExaminedCheck
 from quorate.analyses.suite.update import read_for_update, update_baseline
 from quorate.data.errors import Exit
 from quorate.data.reasons.advice import BaselineDiffers, ChecksNotInBaseline, describe_note
@@ -27,16 +29,20 @@ class SuiteBaselines:
     """The baselines of a run's suites. An update accepts every difference, but still reports the lost claims."""
 
     def __init__(
-        self, suites: Sequence[Suite], selected: Sequence[SuiteCheck] = (), *, is_update: bool = False
+        self,
+        suites: Sequence[Suite],
+        selected: Sequence[SuiteCheck] = (),
+        *,
+        update: bool | Literal["behavior"] = False,
     ) -> None:
         self.suites = suites
         self._has_cleared_edits = False
+        self.examined: list[ExaminedCheck] = []
         self.by_suite: dict[Path, Baseline] = {}
         for suite in suites:
-            if is_update:
-                baseline = read_for_update(
-                    suite, {check.name for check in selected if check.origin.suite == suite.path}
-                )
+            if update:
+                names = {check.name for check in selected if check.origin.suite == suite.path}
+                baseline = read_for_update(suite, names, accepts_losses=update != "behavior")
             else:
                 baseline = Baseline() if suite.protocol else read_baseline(suite.lock)
             self.by_suite[suite.path] = baseline
@@ -51,7 +57,8 @@ class SuiteBaselines:
 
     def with_needed_claims(self, check: SuiteCheck, base: Mapping[str, CheckRecord]) -> SuiteCheck:
         """Make a check compute the fingerprints of version 5 too, if its own record or that of the `base` has them."""
-        records = (find_record(check, records) for records in (self.by_suite[check.origin.suite].records, base))
+        baseline = self.by_suite[check.origin.suite]
+        records = (find_record(check, records) for records in (baseline.records, baseline.conflicts, base))
         is_needed = any(record is not None and record.has_version_5_claims for record in records)
         return replace(check, origin=replace(check.origin, needs_version_5_claims=is_needed))
 
@@ -59,7 +66,17 @@ class SuiteBaselines:
         """Add the differences from a check's record to its outcome."""
         record = self._record(outcome) or CheckRecord()
         checks = [check for suite in self.suites if suite.path == outcome.check.origin.suite for check in suite.checks]
-        return compare_with_record(with_further_violations(outcome, checks, record.counts), record)
+        return self._compare(with_further_violations(outcome, checks, record.counts), record, NO_FINDINGS)
+
+    def _compare(self, outcome: CheckOutcome, record: CheckRecord, edits: EditFindings) -> CheckOutcome:
+        """Compare an outcome with its record, and with the claims of the other side of a merge conflict."""
+        compared = compare_with_record(outcome, record, edits)
+        theirs = find_record(outcome.check, self.by_suite[outcome.check.origin.suite].conflicts)
+        if theirs is None:
+            return compared
+        # The `edits` start from our version, so they clear nothing on their side.
+        lost = (*compared.lost, *compare_with_record(outcome, theirs).lost)
+        return replace(compared, lost=tuple(dict.fromkeys(lost)))
 
     def _record(self, outcome: CheckOutcome) -> CheckRecord | None:
         return find_record(outcome.check, self.by_suite[outcome.check.origin.suite].records)
@@ -69,11 +86,11 @@ class SuiteBaselines:
         checks = [(outcome, self._record(outcome)) for outcome in outcomes]
         revised = []
         for (outcome, record), edits in zip(checks, examiner.examine(checks), strict=True):
-            compared = (
-                outcome if record is None or edits == NO_FINDINGS else compare_with_record(outcome, record, edits)
-            )
+            compared = outcome if record is None or edits == NO_FINDINGS else self._compare(outcome, record, edits)
             self._has_cleared_edits |= compared.is_as_expected and not outcome.is_as_expected
             revised.append(compared)
+            if record is not None and record.code is not None and not outcome.problems:
+                self.examined.append(ExaminedCheck(compared, record, edits))
         return tuple(revised)
 
     def removed_checks(self, suite: Suite) -> dict[str, LostClaim]:

@@ -71,7 +71,7 @@ def run_suite(
     suites, snapshot = _load_one_version([path] if isinstance(path, str | Path) else path)
     previous = PreviousVersions(base, snapshot)
     checks = _select_checks(suites, patterns, big=big, max_time=max_time)
-    baselines = SuiteBaselines(suites, checks, is_update=bool(update))
+    baselines = SuiteBaselines(suites, checks, update=update)
     base_records = {suite.path: previous.base_records(suite) for suite in suites}
     checks = [baselines.with_needed_claims(check, base_records[check.origin.suite]) for check in checks]
     with snapshot.copy().in_use(), stop_signal(interrupted) as stop:

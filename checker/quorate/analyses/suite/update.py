@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from quorate.analyses.suite.baseline.lock_file import (
-    REGENERATE_HINT,
+    MERGE_HINT,
     Baseline,
     CheckRecord,
     format_baseline,
@@ -24,10 +24,11 @@ from quorate.host.user_files import FileChangedError, require_writable, write_us
 MAX_EARLIER_LOSSES = 20
 
 
-def read_for_update(suite: Suite, selected: Collection[str]) -> Baseline:
+def read_for_update(suite: Suite, selected: Collection[str], *, accepts_losses: bool = True) -> Baseline:
     """Read a baseline, of which a run will replace the `selected` records.
 
     Raises UsageError if it cannot be written, or if another record is damaged or has a merge conflict.
+    Only an update that `accepts_losses` may replace an unreadable file.
     """
     if suite.protocol is not None:
         hint = f"run `quorate new mine --like {suite.protocol}` for a copy with a baseline"
@@ -37,13 +38,16 @@ def read_for_update(suite: Suite, selected: Collection[str]) -> Baseline:
     try:
         baseline = read_baseline(suite.lock, allows_conflicts=True)
     except UsageError as error:
+        if not accepts_losses:
+            hint = "restore it from git; `quorate test --update --all` replaces it without comparing its claims"
+            raise UsageError(error.message, hint=hint) from None
         if omitted:
             raise
         return Baseline(damage=error.message)
     for check in omitted:
         if check.name in baseline.conflicts:
             message = f"{suite.lock} has a merge conflict in the record of {check.label}, which this run omits"
-            raise UsageError(message, hint=REGENERATE_HINT)
+            raise UsageError(message, hint=MERGE_HINT)
     return baseline
 
 

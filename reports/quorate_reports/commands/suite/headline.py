@@ -21,6 +21,11 @@ MAX_NAMED_LOSSES = 3
 
 
 def format_suite_headline(result: SuiteResult) -> str:
+    remark = " (an edit was not compared in this shallow clone)" if result.lacks_history else ""
+    return _describe_answer(result) + remark
+
+
+def _describe_answer(result: SuiteResult) -> str:
     partial = " (partial run)" if result.is_partial else ""
     answer = result.answer.capitalize() + partial
     if not _is_weaker(result):
