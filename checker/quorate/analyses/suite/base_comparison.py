@@ -12,6 +12,7 @@ from functools import partial
 
 from quorate.analyses.suite.baseline.lock_file import CheckRecord, read_baseline
 from quorate.analyses.suite.behavior import COMPARISON_SECONDS, compare_steps, search_size
+from quorate.analyses.suite.checks import SearchCheck
 from quorate.analyses.suite.claim import LostClaim
 from quorate.analyses.suite.claims.code_comparison import CodeComparison
 from quorate.analyses.suite.claims.comparison import (
@@ -156,7 +157,11 @@ class _BaseReview:
             compared = with_differing_actions(compare_counts(outcome, record, edits), edits, has_losses=bool(self.lost))
             if compared.differences:
                 self.changed.append(compared)
-            elif not outcome.counts.stopped_early and self.previous.is_users_model(outcome.check):
+            elif (
+                not outcome.counts.stopped_early
+                and not _is_covering(outcome)
+                and self.previous.is_users_model(outcome.check)
+            ):
                 code = CodeComparison("", record, claims_record(outcome, CheckRecord()))
                 if not code.is_unchanged and (record.code is not None or self.previous.has_edits(outcome.check)):
                     edited.setdefault(outcome.check.spec, []).append(compared)
@@ -173,13 +178,19 @@ class _BaseReview:
                     self.changed.append(replace(smallest, differences=("the steps changed, but not their number",)))
 
 
+def _is_covering(outcome: CheckOutcome) -> bool:
+    return isinstance(outcome.check, SearchCheck) and outcome.check.strategy == "cover"
+
+
 def _compare_claims(
     check: str, old: CheckRecord, new: CheckRecord, edits: EditFindings
 ) -> tuple[Sequence[LostClaim], list[str]]:
     """Return the lost claims, and the gained ones: those that would be lost on the way back."""
     if old.claims is None:
         return (), []
-    is_same = old.counts is not None and new.counts is not None and "" != old.counts.digest == new.counts.digest
+    # A record without levels is that of a reduced search, whose digest does not cover whole states.
+    digest = old.counts.digest if old.counts is not None and old.counts.levels else ""
+    is_same = new.counts is not None and "" != digest == new.counts.digest
     lost = find_lost_claims(check, old, new, edits, has_same_states=is_same)
     weakened = {loss.subject for loss in lost}
     renamed = EditFindings(renamed_actions={after: before for before, after in edits.renamed_actions.items()})

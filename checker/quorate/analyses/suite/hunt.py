@@ -70,7 +70,7 @@ class BugHunter:
         seconds = EDIT_SHARE * self.seconds_left
         for edit in edits:
             free = self._unproved_parameters(edit.search)
-            if free is None:
+            if free is None or edit.changes_covering(recorded, self.interrupted):
                 continue
             actions = join_names(edit.actions)
             self.notes.append(f"the edit of {actions} changed no search's counts, so the searches may not exercise it")
@@ -207,6 +207,8 @@ def format_check(check: SearchCheck) -> str:
     if check.properties:
         lines.append(f"properties = {json.dumps(check.properties)}")
     lines += [f"{key} = true" for key in ("deadlock", "reduce") if getattr(check, key)]
+    if check.strategy != "exact":
+        lines.append(f"strategy = {json.dumps(check.strategy)}")
     if check.faults:
         budgets = (budget.replace("=", " = ") for budget in str(check.faults).split(","))
         lines.append(f"faults = {{ {', '.join(budgets)} }}")

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
+from quorate.analyses.check.check import check
 from quorate.analyses.suite.baseline.lock_file import CheckRecord
+from quorate.analyses.suite.checks import SearchCheck
 from quorate.analyses.suite.claims.code_comparison import CodeComparison
 from quorate.analyses.suite.claims.comparison import claims_record
 from quorate.analyses.suite.claims.edit_findings import EditFindings, PropertyEdit
 from quorate.analyses.suite.outcome import CheckOutcome
+from quorate.analyses.suite.previous_version import PreviousVersions
+from quorate.data.errors import LoadError, ParameterError, UsageError
+from quorate.data.results import CheckResult
 
 
 @dataclass(frozen=True)
@@ -34,11 +39,14 @@ class ExaminedCheck:
 
     @property
     def has_same_counts(self) -> bool | None:
-        """Whether a passing search kept its numbers of states and steps, or None if it has no exact ones."""
+        """Whether a passing search kept its numbers of states and steps, or None if it has none."""
         old = self.record.counts
         new = self.outcome.counts
-        if old is None or new is None or new.is_reduced or new.stopped_early or not self.outcome.check.expects_to_hold:
+        if old is None or new is None or new.stopped_early or not self.outcome.check.expects_to_hold:
             return None
+        if new.is_reduced:
+            # Only covering has a digest. `UnexercisedEdit.changes_covering` compares its counts.
+            return old.digest == new.digest if new.digest else None
         return (old.generated, old.levels) == (new.generated, new.levels)
 
     @property
@@ -46,8 +54,8 @@ class ExaminedCheck:
         """The new actions, and the edited ones that z3 did not find equivalent."""
         edits = self.edits
         names = list(edits.differing_actions)
-        if self.has_same_counts and self.record.counts is not None:
-            known = {*self.record.counts.actions, *edits.renamed_actions.values()}
+        if self.has_same_counts and self.record.code is not None:
+            known = {*(action.name for action in self.record.code.actions), *edits.renamed_actions.values()}
             names += [name for name, edit in edits.actions.items() if name not in known or not edit.keeps_claims]
         return [self.outcome.code.label(name) for name in names]
 
@@ -58,6 +66,24 @@ class UnexercisedEdit:
 
     search: CheckOutcome
     actions: tuple[str, ...]
+
+    def changes_covering(self, recorded: PreviousVersions, interrupted: Callable[[], bool]) -> bool:
+        """Return True if a covering search has other counts in the recorded version. A baseline lacks them."""
+        new, options = self.search.result, self.search.check
+        if not isinstance(new, CheckResult) or not isinstance(options, SearchCheck) or new.covering is None:
+            return False
+        try:
+            old = check(
+                recorded.of(options).load(),
+                properties=options.properties or None,
+                strategy="cover",
+                max_states=new.states.distinct + 1,
+                interrupted=interrupted,
+                with_advice=False,
+            )
+        except (LoadError, ParameterError, UsageError):
+            return False
+        return old.states != new.states
 
 
 def find_unexercised_edits(checks: Sequence[ExaminedCheck]) -> Iterator[UnexercisedEdit]:

@@ -96,8 +96,10 @@ def test_only_a_full_update_replaces_an_unreadable_baseline():
     run(update=True).assert_verified()
 
 
-def test_a_bug_beyond_the_search_is_found():
-    commit(MODEL.replace(*BUG))
+@pytest.mark.parametrize("suite", [SUITE, SUITE + 'strategy = "cover"\n'], ids=["exact", "cover"])
+def test_a_bug_beyond_the_search_is_found(suite):
+    commit(MODEL, suite, update=True)
+    commit(MODEL.replace(*BUG), suite)
     result = run(update="behavior")
     assert result.exit_code == 12
     assert "top = 3" in result.outcomes[-1].check_to_add
