@@ -146,7 +146,7 @@ class CodeComparison:
 
     def _changed_code(self, subject: Fingerprinted, actions: Iterable[str]) -> list[LostClaim]:
         """Return a loss for each edited check of the changed `actions`, and one for those that were not cleared."""
-        edits = {action: self.edit_of(action) for action in actions}
+        edits = {action: self.edit_of(action) for action in actions if not self.edit_of(action).keeps_checks}
         losses = []
         for function in dict.fromkeys(function for edit in edits.values() for function in edit.checks):
             change = f"may be weaker: the check in {function.name} was edited"

@@ -26,6 +26,7 @@ from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ParameterRange
 from quorate.host.files import portable_path
+from quorate.language.loading.finder import split_spec
 
 
 def compare_with_record(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings = NO_FINDINGS) -> CheckOutcome:
@@ -56,7 +57,9 @@ def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindin
         return replace(outcome, differences=())
     renamed = CodeComparison("", record, claims_record(outcome, record), edits).renamed_actions
     actions = {renamed.get(name, name): numbers for name, numbers in record.counts.actions.items()}
-    compared = with_differences(outcome, replace(record.counts, actions=actions))
+    # The digest of the states depends on names.
+    digest = "" if edits.is_renaming else record.counts.digest
+    compared = with_differences(outcome, replace(record.counts, actions=actions, digest=digest))
     written = tuple((old, new) for old, new in renamed.items() if new not in outcome.code.transactions)
     return replace(compared, renamed_actions=written)
 
@@ -94,6 +97,20 @@ def find_record(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> CheckR
     return None
 
 
+def key_before_move(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> str | None:
+    """Return the key under which a named check was recorded before its model's file was renamed, if it was."""
+    if check.name in records:
+        return None
+    file = portable_path(split_spec(check.model)[0])
+    for key, record in records.items():
+        if record.title == check.label and record.claims:
+            old_file = split_spec(record.claims[0].model)[0]
+            is_gone = old_file.endswith(".py") and not (check.origin.folder / old_file).exists()
+            if is_gone and key.replace(old_file, file, 1) == check.name:
+                return key
+    return None
+
+
 def newly_big_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> list[LostClaim]:
     """Return the checks that have left the default run. Records from before version 6 have no size."""
     recorded = [(check.label, find_record(check, records)) for check in suite.checks if check.is_big]
@@ -106,7 +123,7 @@ def newly_big_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> list[L
 
 def removed_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> dict[str, LostClaim]:
     """Return, by name, the recorded checks that a suite no longer has."""
-    names = {check.name for check in suite.checks}
+    names = {key_before_move(check, records) or check.name for check in suite.checks}
     labels = {name: record.title or name for name, record in records.items() if name not in names}
     # A check that keeps its `name` in the suite gets another key if its options change.
     titles = {check.label for check in suite.checks}
@@ -128,6 +145,8 @@ def find_lost_claims(
 
     `has_same_states` means that a search explored what it had before, so that no bound has become tighter.
     """
+    if edits.is_renaming:
+        return ()
     code = CodeComparison(check, recorded, current, edits)
     comparison = _ClaimComparison(check, code, has_same_states)
     assertions = [claim for claim in current.claims or () if claim.subject.steps]
@@ -141,8 +160,8 @@ def find_lost_claims(
             losses += own or comparison.compare(old, assertions[0])
             continue
         same = [new for new in unmatched if code.means_the_same(old.subject, new.subject)]
-        if edits.properties.get(old.subject.name, PropertyEdit()).implies_old:
-            same = [new for new in unmatched if new.subject.name == old.subject.name]
+        if (edit := edits.properties.get(old.subject.name)) is not None:
+            same = [new for new in unmatched if edit.implies_old and new.subject.name == old.subject.name]
         # A property keeps its claim under a new name, but not if its old name now stands for something else.
         namesakes = [new for new in same if new.subject.name == old.subject.name]
         is_renamed = all(new.subject.name != old.subject.name for new in current.claims or ())

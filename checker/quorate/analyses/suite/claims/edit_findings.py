@@ -25,6 +25,8 @@ class ActionEdit:
     others: tuple[FunctionEdit, ...] = ()
     keeps_claims: bool = False
     """True if the edits of the other functions lose no claim."""
+    keeps_checks: bool = False
+    """True if the edited checks assert nothing, and record the same values as before."""
     keeps_bounds: bool = False
     """True if the action prunes no step that it took before."""
     may_depend_on_size: bool = False
@@ -54,6 +56,8 @@ class EditFindings:
     """The new name of each action that is equivalent to an old one, although its code differs too."""
     differing_actions: tuple[str, ...] = ()
     """The actions that take other steps, although no count shows that."""
+    is_renaming: bool = False
+    """True if the model and its claims are equal to the recorded ones, apart from names."""
 
 
 NO_FINDINGS = EditFindings()

@@ -10,8 +10,10 @@ from functools import partial
 
 from quorate.analyses.suite.edits.shared_state import InstancePair, OtherTypesError, SharedState, satisfy
 from quorate.compiler import ir
+from quorate.compiler.ir_digest import StableDigester
 from quorate.compiler.ir_walk import read_set, write_set
 from quorate.host.deadline import Deadline
+from quorate.language.types import BagType, SeqType, SetType
 from quorate.smt.statements import SymbolicExecutor, encode_action
 from quorate.smt.terms import BoolTerm, and_, bool_ite, not_, or_
 from quorate.smt.type_encodings import encoder_for
@@ -33,9 +35,15 @@ class StepRelation(enum.IntEnum):
 class StepComparison:
     relation: StepRelation
     keeps_bounds: bool = False
+    keeps_detectors: bool = False
+    """True if the action is equivalent, and that cannot hide a weaker update of a detector."""
 
     def combined(self, other: StepComparison) -> StepComparison:
-        return StepComparison(max(self.relation, other.relation), self.keeps_bounds and other.keeps_bounds)
+        return StepComparison(
+            max(self.relation, other.relation),
+            self.keeps_bounds and other.keeps_bounds,
+            self.keeps_detectors and other.keeps_detectors,
+        )
 
 
 class _CheckRecorder(SymbolicExecutor):
@@ -115,6 +123,13 @@ def compare_action(
     def is_possible(*conditions: BoolTerm) -> bool:
         return satisfy(deadline, state.well_typed, new.step.well_typed, is_relevant, or_(*conditions)) is not None
 
+    def records_history(index: int) -> bool:
+        # A flag, or a collection that the step never changes, may test a postcondition like an assertion.
+        kind = systems[0].variables[index][1]
+        is_collection = any(isinstance(part, SetType | SeqType | BagType) for part in kind.walk())
+        is_unchanged = encoder_for(kind).equal(state.old[index], old.step.after[index])
+        return is_collection and is_possible(and_(old.step.enabled, not_(is_unchanged)))
+
     is_same_step = and_(old.step.enabled, new.step.enabled, agree(state.shared.keys() - watched.keys()))
     evades = _evasion(old, new, is_same_step, agree(watched))
     differs = or_(
@@ -124,9 +139,29 @@ def compare_action(
     )
     has_own_writes = written[0] - state.shared.keys() or written[1] - set(state.shared.values())
     if not has_own_writes and not is_possible(evades, differs):
-        return StepComparison(StepRelation.EQUIVALENT, keeps_bounds=True)
+        keeps_detectors = _differ_only_in_guards(pair, systems, actions) or all(
+            map(records_history, written[0] & watched.keys())
+        )
+        return StepComparison(StepRelation.EQUIVALENT, keeps_bounds=True, keeps_detectors=keeps_detectors)
     relation = StepRelation.EVADES_CHECK if is_possible(evades) else StepRelation.DIFFERENT
     return StepComparison(relation, keeps_bounds=not is_possible(and_(new.step.pruned, old.step.enabled)))
+
+
+def _differ_only_in_guards(
+    pair: InstancePair, systems: tuple[ir.System, ir.System], actions: tuple[ir.ActionIR, ir.ActionIR]
+) -> bool:
+    digests = set()
+    for model, system, action in zip((pair.old, pair.new), systems, actions, strict=True):
+        effects = _without_guards(action.body)
+        digests.add(StableDigester(system, model._meta.variables).digest(effects))
+    return len(digests) == 1
+
+
+def _without_guards(body: tuple[ir.Statement, ...]) -> tuple[ir.Statement, ...]:
+    kept = (node for node in body if not (isinstance(node, ir.Guard) and node.kind == "require"))
+    return tuple(
+        replace(node, body=_without_guards(node.body)) if isinstance(node, ir.Block) else node for node in kept
+    )
 
 
 def _evasion(old: _EncodedStep, new: _EncodedStep, is_same_step: BoolTerm, detectors_agree: BoolTerm) -> BoolTerm:

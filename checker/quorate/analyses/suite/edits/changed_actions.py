@@ -22,7 +22,7 @@ from quorate.language.model import Model
 from quorate.smt.values import CannotEncode
 
 UNDECIDED = StepComparison(StepRelation.UNDECIDED)
-EQUIVALENT = StepComparison(StepRelation.EQUIVALENT, keeps_bounds=True)
+EQUIVALENT = StepComparison(StepRelation.EQUIVALENT, keeps_bounds=True, keeps_detectors=True)
 DIFFERING = (StepRelation.DIFFERENT, StepRelation.EVADES_CHECK)
 
 
@@ -71,13 +71,13 @@ class ChangedActions:
             detectors = listed.intersection(old._meta.variables)
         self.detectors = {name: code.renamed_variables.get(name, name) for name in detectors}
         """The new name of each detector."""
-        old_roles = FunctionRoles(self.sources.old, detectors)
+        self.old_roles = FunctionRoles(self.sources.old, detectors)
         self.new_roles = FunctionRoles(self.sources.new, new._meta.variables.keys() & self.detectors.values())
-        old_checks = old_roles.checks()
+        old_checks = self.old_roles.checks()
         keys = {function.key for function in old_checks}
         # An assertion in a function that had no check is a new claim.
         self.checks = old_checks | self.new_roles.checks(lambda function: function.key in keys)
-        self.bounds = old_roles.bounds() | self.new_roles.bounds()
+        self.bounds = self.old_roles.bounds() | self.new_roles.bounds()
 
     def examine(self, *, has_other_counts: bool) -> EditFindings:
         """Return the findings. `has_other_counts` means that the behavior is known to have changed."""
@@ -94,7 +94,11 @@ class ChangedActions:
         harmless = [name for name in added if not self.new_roles.uses_detector(after[name])]
         actions = dict.fromkeys(harmless, ActionEdit(keeps_claims=True))
         for old in kept:
-            actions[names[old]] = self._describe(old, edited[old], comparisons[old], has_other_counts=has_other_counts)
+            edit = self._describe(old, edited[old], comparisons[old], has_other_counts=has_other_counts)
+            if edit.checks and comparisons[old].keeps_detectors and not self.old_roles.has_assertion(before[old]):
+                everywhere = self._compare({old: names[old]}, self.instances)[old]
+                edit = replace(edit, keeps_checks=everywhere.keeps_detectors)
+            actions[names[old]] = edit
         differing = [old for old in kept if comparisons[old].relation in DIFFERING and not has_other_counts]
         return EditFindings(actions=actions, renamed_actions=renamed, differing_actions=tuple(differing))
 
@@ -115,7 +119,7 @@ class ChangedActions:
             checks=tuple(item.as_finding(self.detectors) for item in checks),
             others=tuple(item.as_finding(self.detectors) for item in edited if self.checks.isdisjoint(item.versions)),
             # Without an edited function, the difference is in the declaration of the action.
-            keeps_claims=keeps_claims and (bool(edited) or comparison == EQUIVALENT),
+            keeps_claims=keeps_claims and (bool(edited) or comparison.relation is StepRelation.EQUIVALENT),
             keeps_bounds=comparison.keeps_bounds and all(self.bounds.isdisjoint(item.versions) for item in edited),
             may_depend_on_size=has_threshold and self._runs_any(action, self.checks | self.bounds),
         )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -13,10 +14,11 @@ from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claim import EvidenceKind, SuiteClaim
 from quorate.analyses.suite.claims.code_comparison import CodeComparison
-from quorate.analyses.suite.claims.comparison import claims_record, compare_counts
+from quorate.analyses.suite.claims.comparison import claims_record, compare_counts, compare_with_record
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
-from quorate.analyses.suite.definitions.catalog import property_fingerprints
+from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.steps import StepSource
+from quorate.analyses.suite.model_facts import describe_model
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import LoadError, UsageError
@@ -59,6 +61,17 @@ class _RecordedCheck:
         return {parameter for claim in self.record.claims or () for parameter in claim.scope.free}
 
     @property
+    def may_be_renaming(self) -> bool:
+        """True if the run differs from its record, but only in ways that new names could explain."""
+        # Equal code at one size says nothing about the others.
+        if self.free or compare_with_record(self.outcome, self.record).is_as_expected:
+            return False
+        has_other_options = (self.record.counts is None) != (self.outcome.counts is None)
+        if has_other_options or _has_other_steps(self):
+            return False
+        return Counter(map(_outline, self.record.claims or ())) <= Counter(map(_outline, self.outcome.claims))
+
+    @cached_property
     def redefined(self) -> list[SuiteClaim]:
         """The recorded claims whose property now has another fingerprint."""
         current = {claim.subject.name: claim.subject for claim in self.outcome.claims if not claim.subject.steps}
@@ -86,11 +99,28 @@ class EditExaminer:
                 by_class.setdefault(key, {})[number] = _RecordedCheck(outcome, record)
         findings: dict[int, EditFindings] = {}
         for group in by_class.values():
-            if any(item.redefined or _has_relevant_actions(item) for item in group.values()):
+            has_other_code = any(item.redefined or _has_relevant_actions(item) for item in group.values())
+            if has_other_code or self._has_edited_files(next(iter(group.values())).outcome.check):
                 with OptionalStep("the edits were not compared with the recorded version", self.notes.append):
                     examined = _ClassExaminer(list(group.values()), self.versions, deadline).examine()
                     findings |= zip(group, examined, strict=True)
         return [findings.get(number, NO_FINDINGS) for number in range(len(checks))]
+
+    def _has_edited_files(self, check: SuiteCheck) -> bool:
+        for previous in self.versions:
+            with SuppressQuorateError():
+                if previous.has_edits(check):
+                    return True
+        return False
+
+
+def _outline(claim: SuiteClaim) -> object:
+    """Return the parts of a claim that a renaming keeps."""
+    scope = claim.scope
+    subject = frozenset(claim.subject.steps) or claim.property_name
+    values = tuple(sorted(map(str, scope.fixed.values())))
+    assumed = scope.conditions, scope.assumptions, scope.possible_failures, len(set(scope.bounds)), len(scope.fairness)
+    return subject, claim.evidence, values, scope.faults, assumed
 
 
 def _has_relevant_actions(item: _RecordedCheck) -> bool:
@@ -140,19 +170,62 @@ class _ClassExaminer:
     def examine(self) -> list[EditFindings]:
         if self.previous is None:
             return [NO_FINDINGS] * len(self.checks)
+        renamed = list(filter(self._is_renaming, self.checks))
         actions = NO_FINDINGS
-        if any(map(_has_relevant_actions, self.checks)):
+        if any(_has_relevant_actions(item) for item in self.checks if item not in renamed):
             with suppress(LoadError, UsageError):
                 actions = self._examine_actions()
         return [
-            replace(
+            EditFindings(is_renaming=True)
+            if item in renamed
+            else replace(
                 actions,
                 actions=_for_any_size(actions.actions) if item.free else actions.actions,
-                properties=dict(self._examine_property(item, claim) for claim in item.redefined),
+                properties=dict(
+                    self._examine_property(item, claim) for claim in (*item.redefined, *self._recompiled(item))
+                ),
                 differing_actions=actions.differing_actions if item is self.ordered[0] else (),
             )
             for item in self.checks
         ]
+
+    def _is_renaming(self, item: _RecordedCheck) -> bool:
+        if not item.may_be_renaming:
+            return False
+        from quorate.analyses.suite.edits.renaming import are_equal_apart_from_names, declared_names
+
+        with suppress(LoadError, UsageError, DeadlineExceeded):
+            self.deadline.check()
+            pair = self.instances(item)
+            # Without a new name, the edit is in code that this instance omits, which may be an assertion.
+            has_new_names = declared_names(pair.old) != declared_names(pair.new)
+            return has_new_names and self._has_recorded_claims(item) and are_equal_apart_from_names(pair.old, pair.new)
+        return False
+
+    def _has_recorded_claims(self, item: _RecordedCheck) -> bool:
+        """Return True if the old version has the properties, assumptions and parameter values of a record."""
+        old = self._load_old(item.outcome.check)
+        source = StepSource.shared(old)
+        claims = item.record.claims or ()
+        properties = property_fingerprints(source, [claim.subject.name for claim in claims])
+        known = {*properties.values(), *source.assertions(), *source.fairness(), *bound_fingerprints(source)}
+        known.update(claim.subject for claim in item.outcome.claims if claim.kind == "scenario")
+        values = describe_model(item.outcome.check, old).values
+        recorded = {part for claim in claims for part in (claim.subject, *claim.scope.bounds, *claim.scope.fairness)}
+        return recorded <= known and all(claim.scope.fixed == values for claim in claims)
+
+    def _recompiled(self, item: _RecordedCheck) -> Iterator[SuiteClaim]:
+        """Yield the recorded claims whose property has kept its fingerprint, but not its compiled form."""
+        from quorate.analyses.suite.edits.compiled_property import compiles_differently
+
+        for claim in item.record.claims or ():
+            if claim.subject.steps or claim in item.redefined:
+                continue
+            with suppress(LoadError, UsageError):
+                pair = self.instances(item)
+                old, new = (_find_property(model, claim.subject.name) for model in (pair.old, pair.new))
+                if old is not None and new is not None and compiles_differently(pair, old, new):
+                    yield claim
 
     def _examine_actions(self) -> EditFindings:
         # Imported lazily, because they need z3.
@@ -209,6 +282,7 @@ def _proof_sizes(free: Collection[ParameterRange], defaults: Mapping[str, object
 
 def _for_any_size(actions: Mapping[str, ActionEdit]) -> dict[str, ActionEdit]:
     """Withdraw what the comparison at some sizes does not show for all."""
+    actions = {name: replace(edit, keeps_checks=False) for name, edit in actions.items()}
     return {
         name: replace(edit, keeps_claims=False, keeps_bounds=False) if edit.may_depend_on_size else edit
         for name, edit in actions.items()

@@ -62,6 +62,8 @@ class ModelFunction:
 class FunctionSource(StepSource):
     """The source of a model without inlining, so that an edit can be attributed to a function."""
 
+    is_stored = False
+
     def __init__(self, model: Model) -> None:
         super().__init__(model)
         self.function = functools.cache(self._describe_function)
@@ -137,6 +139,9 @@ class FunctionRoles:
     def bounds(self) -> set[ModelFunction]:
         """Return the functions that call `within`, and the helpers that compute values for them."""
         return self._with_helpers(item for item in self.functions if within in self._called(item))
+
+    def has_assertion(self, body: Any) -> bool:
+        return any(map(_asserts, self.source.reachable(body)))
 
     def uses_detector(self, body: Any) -> bool:
         return any(map(self._touches_detector, self.source.reachable(body)))

@@ -8,8 +8,7 @@ from typing import Any
 import z3
 
 from quorate.compiler import ir
-from quorate.compiler.fingerprint import canonical_type
-from quorate.execution.divergence.message_types import renamed_messages
+from quorate.execution.divergence.message_types import renamed_messages, type_key
 from quorate.host.deadline import Deadline
 from quorate.language.model import Model
 from quorate.language.types import Type
@@ -37,10 +36,10 @@ class InstancePair:
 
     def are_same_types(self, old: Sequence[Type], new: Sequence[Type]) -> bool:
         """Return True if the types differ at most in the names of messages, so that their values are encoded alike."""
-        text = canonical_type(tuple(old))
+        text = repr(type_key(tuple(old)))
         for before, after in self._messages.items():
-            text = text.replace(f"Message({before!r}", f"Message({after!r}")
-        return text == canonical_type(tuple(new))
+            text = text.replace(f"'MessageType', ({before!r}", f"'MessageType', ({after!r}")
+        return text == repr(type_key(tuple(new)))
 
     def counterparts(self, old: ir.System, new: ir.System, used: Collection[int]) -> dict[int, int]:
         """Return the new index of each `used` old variable that the new version has. Raises OtherTypesError."""
