@@ -12,7 +12,13 @@ from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.baseline.lock_file import FIRST_VERSION_WITH_CLAIMS, Baseline, CheckRecord, read_baseline
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claim import LostClaim
-from quorate.analyses.suite.claims.comparison import compare_with_record, find_record, newly_big_checks, removed_checks
+from quorate.analyses.suite.claims.comparison import (
+    compare_with_record,
+    find_record,
+    key_before_move,
+    newly_big_checks,
+    removed_checks,
+)
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.edits.examiner import EditExaminer
@@ -134,13 +140,16 @@ class SuiteBaselines:
             removed = {} if result.is_partial or suite.unloadable else self.removed_checks(suite)
             accepted = (*removed.values(), *(loss for outcome in outcomes for loss in outcome.accepted))
             accepted += tuple(newly_big_checks(suite, self.by_suite[suite.path].records))
-            updates.append(update_baseline(suite, outcomes, removed, accepted))
+            moved = (key_before_move(outcome.check, self.by_suite[suite.path].records) for outcome in outcomes)
+            updates.append(update_baseline(suite, outcomes, [*removed, *filter(None, moved)], accepted))
         notes = [f"{old.damage}; it was regenerated" for old in self.by_suite.values() if old.damage]
         return replace(result, updates=tuple(updates), notes=(*result.notes, *notes))
 
     def _is_new(self, outcome: CheckOutcome) -> bool:
         baseline = self.by_suite[outcome.check.origin.suite]
         if baseline.version is None or outcome.check_to_add or outcome.error or not outcome.has_run:
+            return False
+        if key_before_move(outcome.check, baseline.records):
             return False
         # Earlier versions record only searches.
         return (
