@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Sequence
 from pathlib import Path
 
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.check_declarations import declaration_span
 from quorate.data.errors import Span, UsageError, join_names
-from quorate.extension_table import BACK_ENDS
 from quorate.host import shell
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -44,8 +42,6 @@ def validate_cover_options(options: SearchOptions, *, reduce: bool, along: str |
 
 def validate_cover_model(build: ModelBuild, selected: Sequence[Property]) -> None:
     """Raise UsageError unless the covering search can decide the selected properties of a model."""
-    if sys.platform in BACK_ENDS:
-        raise UsageError("--strategy cover does not run in a browser", hint=USE_EXACT)
     if others := [prop.name for prop in selected if not can_cover(build.model, prop)]:
         only = [word for prop in selected if prop.name not in others for word in ("--only", prop.name)]
         hint = f"add {shell.join_command(only)}, or {USE_EXACT}" if only else USE_EXACT

@@ -16,6 +16,7 @@ from quorate.analyses.suite.claim import EvidenceKind, SuiteClaim
 from quorate.analyses.suite.claims.code_comparison import CodeComparison
 from quorate.analyses.suite.claims.comparison import claims_record, compare_counts, compare_with_record
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
+from quorate.analyses.suite.claims.setting import describe_setting, narrower_setting
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.analyses.suite.model_facts import describe_model
@@ -26,6 +27,7 @@ from quorate.data.proof_scope import ParameterRange
 from quorate.host.bug_log import SuppressQuorateError
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.host.optional_step import OptionalStep
+from quorate.language.inspection.scope_limits import fixed_limits
 from quorate.language.model import Model, with_history
 from quorate.language.properties.base import Property
 
@@ -212,6 +214,9 @@ class _ClassExaminer:
         known.update(claim.subject for claim in item.outcome.claims if claim.kind == "scenario")
         values = describe_model(item.outcome.check, old).values
         recorded = {part for claim in claims for part in (claim.subject, *claim.scope.bounds, *claim.scope.fairness)}
+        setting = describe_setting(old, fixed_limits(old), ())
+        if any(narrower_setting(claim.scope.setting, setting, has_other_parameters=False) for claim in claims):
+            return False
         return recorded <= known and all(claim.scope.fixed == values for claim in claims)
 
     def _recompiled(self, item: _RecordedCheck) -> Iterator[SuiteClaim]:
