@@ -31,7 +31,7 @@ def find_pending_bounds(
     is_pending = np.zeros(graph.state_count, bool)
     is_pending[states[query.undecided]] = True
     edges = np.flatnonzero(graph.targets[: graph.edge_count] == NO_TARGET)
-    sources = np.searchsorted(graph.offsets, edges, side="right") - 1
+    sources = np.searchsorted(graph.offsets[1:], edges, side="right")
     labels = graph.labels[edges]
     is_undecided = (graph.live & np.uint8(StateFlags.RESTRICTED)) != 0
     for table in fairness:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
@@ -10,7 +9,6 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.size_advice import MAX_SUGGESTIONS
 from quorate.data.reasons.symmetry import advise_on_asymmetry
 from quorate.data.results import Progress
-from quorate.extension_table import BACK_ENDS
 from quorate.host.optional_step import OptionalStep
 from quorate.language.loading.property_selection import select_properties
 from quorate_reports.cli.progress import ProgressLine
@@ -32,8 +30,7 @@ class EarlyAdvice:
 
     options: CheckOptions
     errors: TextPage
-    is_given: bool = sys.platform in BACK_ENDS
-    """A browser does not load the analysis behind the advice."""
+    is_given: bool = False
 
     def on_progress(self, build: ModelBuild, status: ProgressLine, progress: Progress) -> None:
         """Show `progress` in `status`, after the advice if that is due."""
