@@ -10,7 +10,7 @@ from quorate.analyses.prove.lemmas.vocabulary import load_properties
 from quorate.analyses.prove.lemmas.work_budget import QUANTIFIED_RATE, WorkBudget
 from quorate.analyses.prove.liveness.claims import LivenessClaim
 from quorate.analyses.prove.parameterized.comprehensions import is_enumerable
-from quorate.analyses.prove.parameterized.evaluator import ParameterizedEvaluator
+from quorate.analyses.prove.parameterized.evaluator import evaluate_condition
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.parameterized.values import Value
 from quorate.analyses.prove.queries import Query, QueryAnswer
@@ -81,17 +81,17 @@ class LivenessSolver(ParameterizedSolver):
         return self._evaluate_atom(atom, self.before)[1]
 
     def _evaluate_atom(self, atom: int, state: list[Value]) -> tuple[BoolTerm, BoolTerm]:
-        evaluator = ParameterizedEvaluator(self.theory, self.system, [state, state])
+        bindings = {}
         condition = self.system.properties[atom].condition
         if self.claim.prop.each:
             # The quantified arguments become constants, which keep one arbitrary value throughout the proof.
             assert isinstance(condition, ir.Fold)
             for (name, _), loop in zip(self.claim.prop.each, condition.loops, strict=True):
                 assert isinstance(loop.domain, ir.AllOf)
-                evaluator.locals[loop.slot] = self.theory.encoding(loop.domain.type).unknown(f"for each {name}")
+                bindings[loop.slot] = self.theory.encoding(loop.domain.type).unknown(f"for each {name}")
             condition = condition.element
-        value = evaluator.evaluate(condition)
-        return value, or_(*(fails for _, fails in evaluator.faults))
+        value, faults = evaluate_condition(self.theory, self.system, [state, state], condition, bindings)
+        return value, or_(*(fails for _, fails in faults))
 
     def is_unchanged(self, variable: int, old: list[Value], new: list[Value]) -> BoolTerm:
         if old[variable] is new[variable]:

@@ -31,7 +31,17 @@ Part = ir.ActionIR | ir.PropertyIR
 
 def find_blockers(formulas: ModelFormulas, part: Part) -> list[Diagnostic]:
     """Return a diagnostic for each construct of `part` that has no encoding or a weak one, in order of execution."""
+    blockers, is_refused = _collect_blockers(formulas, part, unrolls=False)
+    if not is_refused:
+        return blockers
+    remaining, is_still_refused = _collect_blockers(formulas, part, unrolls=True)
+    return min(blockers, remaining, key=len) if is_still_refused else remaining
+
+
+def _collect_blockers(formulas: ModelFormulas, part: Part, *, unrolls: bool) -> tuple[list[Diagnostic], bool]:
+    """Return the diagnostics of one attempt, and whether a construct has no encoding at all."""
     executor = _TolerantExecutor(formulas, part)
+    executor.unrolls = unrolls
     with suppress(CannotEncode, z3.Z3Exception):
         if isinstance(part, ir.ActionIR):
             execute_action(executor, part)
@@ -44,7 +54,8 @@ def find_blockers(formulas: ModelFormulas, part: Part) -> list[Diagnostic]:
             diagnostics.append(replace(diagnostic, message=f"{part.name} evaluates a {error}"))
         else:
             diagnostics.append(refusal_diagnostic(error, formulas.system, part))
-    return list(dict.fromkeys(diagnostics))
+    is_refused = not all(isinstance(error, _WeakEncoding) for error in executor.errors)
+    return list(dict.fromkeys(diagnostics)), is_refused
 
 
 def without_repeats(diagnostics: list[Diagnostic]) -> tuple[Diagnostic, ...]:

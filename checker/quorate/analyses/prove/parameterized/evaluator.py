@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 
 import z3
 
@@ -13,6 +13,7 @@ from quorate.analyses.prove.parameterized.extrema import first_element, has_no_e
 from quorate.analyses.prove.parameterized.loops import require_order_independence
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.unordered_comprehensions import UnorderedList
+from quorate.analyses.prove.parameterized.unrolling import with_unrolling
 from quorate.analyses.prove.parameterized.values import Value
 from quorate.compiler import ir
 from quorate.compiler.accumulating_loops import as_accumulation
@@ -121,3 +122,24 @@ class ParameterizedEvaluator(ComprehensionEvaluator):
             if not isinstance(copies, int) or copies != 1:
                 raise refusals.LOOP_OVER_BAG.error()
             yield guard, item
+
+
+def evaluate_condition(
+    theory: ModelTheory,
+    system: ir.System,
+    states: Sequence[list[Value]],
+    condition: ir.Expr,
+    bindings: Mapping[int, Value] | None = None,
+) -> tuple[BoolTerm, Sequence[tuple[int, BoolTerm]]]:
+    """Return the value of a condition, and the site and condition of each way in which its evaluation may fail.
+
+    `bindings` has the values of its free locals, by slot.
+    """
+
+    def encode(unrolls: bool) -> tuple[BoolTerm, Sequence[tuple[int, BoolTerm]]]:
+        evaluator = ParameterizedEvaluator(theory, system, states)
+        evaluator.unrolls = unrolls
+        evaluator.locals.update(bindings or {})
+        return evaluator.evaluate(condition), evaluator.faults
+
+    return with_unrolling(encode)

@@ -20,7 +20,7 @@ from quorate.analyses.prove.parameterized.unordered_comprehensions import (
     nested_order,
 )
 from quorate.analyses.prove.parameterized.values import SymbolicSeq, Value, equal_terms, fresh_var, ite
-from quorate.language.types import NodeType
+from quorate.language.types import EnumType, NodeType, SeqType, Type
 from quorate.smt.terms import BoolTerm, IntTerm, and_, int_lt, not_, or_
 
 AnyList = SymbolicSeq | UnorderedList
@@ -111,11 +111,11 @@ def _precedes(xs: list[Any], ys: list[Any]) -> BoolTerm:
 # -- the best tuple
 
 
-def best_tuple(theory: ModelTheory, items: UnorderedList, *, is_min: bool) -> Value:
+def best_tuple(theory: ModelTheory, items: UnorderedList, kind: Type, *, is_min: bool) -> Value:
     """Return the smallest or largest tuple in a list that may have one. The best value of each item in turn narrows the
     candidates, until only equal tuples remain."""
     candidates = list(items.elements(theory))
-    rows = [list(_numbers(item)) for _, _, item, _ in candidates]
+    rows = [list(_numbers(theory, item, kind)) for _, _, item, _ in candidates]
     if len(set(map(_structure, (item for _, _, item, _ in candidates)))) > 1:
         raise refusals.SEQUENCE_EXTREMUM.error()
     for column in zip(*rows, strict=True):
@@ -144,10 +144,18 @@ def _structure(value: Value) -> Any:
     return None if parts is None else tuple(map(_structure, parts))
 
 
-def _numbers(value: Value) -> Iterator[IntTerm]:
-    """Yield the scalars of a nested tuple in the order in which Python compares them."""
+def _numbers(theory: ModelTheory, value: Value, kind: Type) -> Iterator[IntTerm]:
+    """Yield the scalars of a nested tuple as integers, in the order in which Python compares them."""
     parts = _parts(value)
-    if parts is None:
+    if parts is not None:
+        for position, part in enumerate(parts):
+            part_type = kind.element if isinstance(kind, SeqType) else kind.parts[position]
+            yield from _numbers(theory, part, part_type)
+    elif isinstance(kind, EnumType):
+        encoding = theory.encoding(kind)
+        number = kind.members[0].value
+        for rank, member in enumerate(kind.members[1:], start=1):
+            number = ite(encoding.equal(value, encoding.literal(rank)), member.value, number)
+        yield number
+    else:
         yield ite(value, 1, 0) if isinstance(value, bool) or z3.is_bool(value) else value
-    for part in parts or ():
-        yield from _numbers(part)

@@ -14,9 +14,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from quorate.analyses.prove.parameterized.signature import ModelTheory
 from quorate.analyses.prove.parameterized.statements import ParameterizedExecutor, ParameterizedStep, execute_action
+from quorate.analyses.prove.parameterized.unrolling import with_unrolling
 from quorate.analyses.prove.parameterized.values import Value
 from quorate.compiler import ir
 from quorate.compiler.checkpoints import CHECKPOINT, checkpoint_fact
@@ -37,14 +39,22 @@ def split_action(
     theory: ModelTheory, system: ir.System, number: int, before: list[Value], limits: Mapping[int, int]
 ) -> list[StepPart]:
     """Return the parts of an action, each from the state `before`, or none if it is not split."""
+    _reject_checkpoints_in_loops(system.actions[number], system)
+    encode = partial(_encode_parts, theory, system, number, before, limits)
+    return with_unrolling(encode, lambda parts: all(part.step.is_exact for part in parts))
+
+
+def _encode_parts(
+    theory: ModelTheory, system: ir.System, number: int, before: list[Value], limits: Mapping[int, int], unrolls: bool
+) -> list[StepPart]:
     action = system.actions[number]
-    _reject_checkpoints_in_loops(action, system)
     name = f"{action.name} {number}"
     parts = []
     starts: list[int | None] = [None] if list(_checkpoint_sites(action.body, system)) else []
     for start in starts:  # the list grows
         first = before if start is None else _arbitrary_state(theory, system)
         executor = _PartExecutor(theory, system, [list(first), first], name, limits)
+        executor.unrolls = unrolls
         executor.start_at(start, before)
         step = execute_action(executor, action)
         if executor.has_started:

@@ -160,7 +160,7 @@ def _describe_values(model: Model, system: ir.System, state: list[Value], soluti
 def _holds_for_any_size(pair: InstancePair, obligation: _Obligation, free: Sequence[str]) -> bool:
     """Return True if the first-order formulas of both versions prove an obligation."""
     # Imported lazily, because only a suite with a proof needs them.
-    from quorate.analyses.prove.parameterized.evaluator import ParameterizedEvaluator
+    from quorate.analyses.prove.parameterized.evaluator import evaluate_condition
     from quorate.analyses.prove.parameterized.parametric_model import parameterize_model
     from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 
@@ -177,9 +177,8 @@ def _holds_for_any_size(pair: InstancePair, obligation: _Obligation, free: Seque
     old_states = [[state[shared[index]] if index in shared else None for index in old_indices] for state in new_states]
 
     def holds(system: ir.System, states: list[list[Any]]) -> BoolTerm:
-        evaluator = ParameterizedEvaluator(solver.theory, system, states)
-        value = evaluator.evaluate(system.properties[0].condition)
-        return and_(value, *(not_(fails) for _, fails in evaluator.faults))
+        value, faults = evaluate_condition(solver.theory, system, states, system.properties[0].condition)
+        return and_(value, *(not_(fails) for _, fails in faults))
 
     violation = _violation(obligation, holds(systems[0], old_states), holds(systems[1], new_states))
     return solver.refutes(violation, ANY_SIZE_SECONDS)
