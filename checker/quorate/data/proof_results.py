@@ -115,6 +115,8 @@ class ProofResult(Renderable):
     """The steps after the induction that Ctrl-C or the time limit ended or prevented."""
     warnings: tuple[Diagnostic, ...] = ()
     """The places where the compiled code that the proofs are about may differ from plain Python (Q910, Q912)."""
+    fixed_constants: tuple[Diagnostic, ...] = ()
+    """The constants that fix a number of nodes or an integer range, each with the edit that frees it."""
 
     @property
     def missing(self) -> tuple[str, ...]:

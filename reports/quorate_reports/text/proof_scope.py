@@ -54,24 +54,30 @@ def format_limit(limit: ScopeLimit) -> str:
             return f"len({name}) <= {limit.value}"
 
 
-def format_limits(limits: Sequence[ScopeLimit], width: int | None = None, title: str = "Fixed") -> str:
+def format_limits(
+    limits: Sequence[ScopeLimit], width: int | None = None, title: str = "Fixed", *, keeps_lengths: bool = False
+) -> str:
     """Return a line that lists the limits, or "" if there are none.
 
     With a `width`, it omits those that the parameters imply, and is cut to wrap into at most two lines.
+    `keeps_lengths` never cuts a capacity, because a proof for any size may have unrolled that sequence.
     """
     shown = [limit for limit in limits if width is None or not limit.is_implied]
     count = len(shown)
     while True:
         rest = [f"{count - len(shown)} more (see -v)"] if len(shown) < count else []
         line = f"{title}: {', '.join([*map(format_limit, shown), *rest])}"
-        if width is None or not shown or len(textwrap.wrap(line, width, subsequent_indent="  ")) <= MAX_LINES:
+        optional = [limit for limit in shown if not keeps_lengths or limit.kind not in ("capacity", "nodes")]
+        if width is None or not optional or len(textwrap.wrap(line, width, subsequent_indent="  ")) <= MAX_LINES:
             return line if count else ""
         # The numbers of nodes are the last to go.
-        shown.remove(next((limit for limit in reversed(shown) if limit.kind != "nodes"), shown[-1]))
+        shown.remove(next((limit for limit in reversed(optional) if limit.kind != "nodes"), optional[-1]))
 
 
-def write_limits(page: TextPage, limits: Sequence[ScopeLimit], *, verbose: bool = False) -> None:
-    if line := format_limits(limits, None if verbose else page.width - 2):
+def write_limits(
+    page: TextPage, limits: Sequence[ScopeLimit], *, verbose: bool = False, keeps_lengths: bool = False
+) -> None:
+    if line := format_limits(limits, None if verbose else page.width - 2, keeps_lengths=keeps_lengths):
         page.line(line, indent=2, hang=2)
 
 

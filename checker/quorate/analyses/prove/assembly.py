@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from quorate.analyses.prove.attempts import ProofAttempt
+from quorate.analyses.prove.fixed_constants import find_fixed_constants
 from quorate.analyses.prove.goals import GoalSelection
 from quorate.analyses.prove.history_failures import require_total_history
 from quorate.analyses.prove.proof_cache import ProofCache
@@ -38,6 +39,8 @@ def assemble_result(
     if required and best.general.unsupported_transactions:
         hint = f"Give {join_names(required)} a value to prove the properties for that instance."
         result = replace(result, refused=tuple(replace(diagnostic, hint=hint) for diagnostic in result.refused))
+    if isinstance(result.verdict, Proved):
+        result = replace(result, fixed_constants=find_fixed_constants(build.model))
     is_smallest = best.build is not build and not best.is_enlarged
     only_at = tuple((name, value) for name, value in result.scope.fixed if name in optional and result.scope.free)
     return replace(

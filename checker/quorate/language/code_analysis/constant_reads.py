@@ -14,17 +14,17 @@ import os
 import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
-from quorate.data.errors import Diagnostic
+from quorate.data.errors import Diagnostic, Span
 from quorate.language.code_analysis.parameter_tests import SilentTests
 from quorate.language.node_declarations import Node
-from quorate.language.source.locations import find_class_def, is_library_module, is_library_path
+from quorate.language.source.locations import find_class_def, is_library_module, is_library_path, node_span
 from quorate.language.source.parse_cache import parse_file
 from quorate.language.source.scopes import visible_names
 from quorate.language.types.python_classes import field_names, fields_of, is_data_class, is_data_object
@@ -33,6 +33,15 @@ _DEFINITIONS = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
 _UNKNOWN = object()
 COMMON_LIBRARIES = ("quorate", "__future__", "dataclasses", "enum", "typing")
 """The packages whose imports are not worth following."""
+SIZE_KEYWORDS = ("lo", "hi", "max_len")
+
+
+class LiteralConstant(NamedTuple):
+    """A name that is assigned an integer literal, and the span of that literal."""
+
+    name: str
+    value: int
+    span: Span
 
 
 @dataclass(frozen=True)
@@ -101,6 +110,24 @@ class _ConstantReads:
                     return read.name
         return None
 
+    def literal_arguments(self, callee: str, first: int = 0) -> list[LiteralConstant]:
+        """Return the constants from which the sizes in calls of `callee` are computed, from argument `first` on."""
+        arguments = []
+        for statement in self._statements:
+            for call in ast.walk(statement.node):
+                if isinstance(call, ast.Call) and ast.unparse(call.func).rpartition(".")[2] == callee:
+                    sizes = [*call.args[first:], *(item.value for item in call.keywords if item.arg in SIZE_KEYWORDS)]
+                    arguments += [_Statement(ast.Expr(size), statement.namespace) for size in sizes]
+        return self._literal_inputs(arguments)
+
+    def literals_of(self, declared: object) -> list[LiteralConstant]:
+        """Return the constants from which the object `declared` was computed."""
+        return self._literal_inputs([statement for statement in self._statements if _assigns(statement, declared)])
+
+    def _literal_inputs(self, roots: Sequence[_Statement]) -> list[LiteralConstant]:
+        reads = [read for statement in self._reachable(roots) for read in self._reads[statement]]
+        return list(dict.fromkeys(filter(None, map(_as_literal, reads))))
+
     def silent_tests(self) -> list[Diagnostic]:
         """Return an error for each test of a parameter in the classes and modules that the model reads."""
         scopes = [statement.namespace for statement in self._statements]
@@ -157,15 +184,33 @@ _CONSTANTS: WeakKeyDictionary[type, ModelConstants] = WeakKeyDictionary()
 """The results by model class. They hold no object of the user's, which would outlive its module."""
 
 
+@contextmanager
+def constant_reads(model: Any) -> Iterator[_ConstantReads]:
+    """Analyze the source of a model class."""
+    try:
+        yield _ConstantReads(model)
+    finally:
+        # Modules are loaded and reloaded between two models.
+        _modules_by_name.cache_clear()
+        _class_namespace.cache_clear()
+
+
+def _as_literal(read: _Read) -> LiteralConstant | None:
+    """Return the definition of a constant such as `N = 3`, which may be one item of a tuple assignment."""
+    match read.path:
+        case (_Statement(ast.Assign([target], value) | ast.AnnAssign(target, _, value), namespace), str(name)):
+            pairs = zip(getattr(target, "elts", [target]), getattr(value, "elts", [value]), strict=False)
+            for bound, literal in pairs:
+                if getattr(bound, "id", None) == name and isinstance(literal, ast.Constant) and type(read.value) is int:
+                    return LiteralConstant(name, read.value, node_span(literal, namespace.path))
+    return None
+
+
 def model_constants(model: Any) -> ModelConstants:
     if model not in _CONSTANTS:
-        try:
-            reads = _ConstantReads(model)
-        finally:
-            # Modules are loaded and reloaded between two models.
-            _modules_by_name.cache_clear()
-            _class_namespace.cache_clear()
-        values = [(name, value if isinstance(value, int) else _as_text(value)) for name, value in reads.constants()]
+        with constant_reads(model) as reads:
+            constants = reads.constants()
+        values = [(name, value if isinstance(value, int) else _as_text(value)) for name, value in constants]
         shared = {name: reads.shared_constant(declared) for name, declared in model._declarations(Node).items()}
         _CONSTANTS[model] = ModelConstants(values, shared, reads.silent_tests())
     return _CONSTANTS[model]

@@ -79,7 +79,7 @@ def write_proof(
     if bounded := {name: value for name, value in result.parameters.items() if name not in free}:
         page.line(f"{format_setup(bounded, result.failing)}{SMALLEST_NOTE if result.is_smallest else ''}", indent=2)
     if verbose or not isinstance(result.verdict, Violated):
-        write_limits(page, result.scope.limits, verbose=verbose)
+        write_limits(page, result.scope.limits, verbose=verbose, keeps_lengths=bool(free))
     if result.mistranslation is not None:
         page.line((printable(describe_mistranslation(result.mistranslation)), WARN), indent=2, hang=2)
     elif result.tried and not isinstance(result.verdict, Violated):
@@ -90,6 +90,8 @@ def write_proof(
                 hang=2,
             )
         _write_parameterized_failure(page, result)
+    elif isinstance(result.verdict, Proved) and not generalized_properties(result) and _has_size(result):
+        page.line(printable(f"No other size was tried: {_why_not_tried(result)}"), indent=2, hang=2)
     is_repeated = _first_failed(result.gaps) == _first_failed(result.instance_gaps)
     is_diagnosed = result.diagnosis.obligations or result.missing_lemma is not None
     is_explained = is_repeated or isinstance(result.verdict, Violated) or is_diagnosed
@@ -158,6 +160,8 @@ def _write_details(page: TextPage, result: ProofResult) -> None:
         )
     if result.weak_spots and not result.step_labels:
         write_blockers(page, "The proof for any size could not make full use of this code:", result.weak_spots)
+    if result.fixed_constants:
+        write_blockers(page, "To cover other values, turn these constants into parameters:", result.fixed_constants)
     if missing is not None:
         write_missing_lemma(page, missing, has_timed_out=isinstance(result.why_no_lemmas, LemmasTimedOut))
 
@@ -212,6 +216,16 @@ def _has_size(result: ProofResult) -> bool:
     """Return True if the model has a number of nodes or another integer parameter."""
     scopes = [item.proof.scope for item in result.properties if item.proof is not None]
     return any(scope.fixed or scope.fixed_nodes for scope in scopes)
+
+
+def _why_not_tried(result: ProofResult) -> str:
+    scopes = [item.proof.scope for item in result.properties if item.proof is not None]
+    names = list(dict.fromkeys(name for scope in scopes for name, _ in scope.fixed))
+    if names:
+        return f"this run fixes {join_names(names)}; `-p {names[0]}=any` asks for all values"
+    if result.fixed_constants:
+        return "the sizes are constants (see below)"
+    return "no parameter sets the number of nodes; declare `N = Param(...)` and write `Node(N)`"
 
 
 def generalized_properties(result: ProofResult) -> list[str]:
