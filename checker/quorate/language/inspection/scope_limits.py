@@ -40,6 +40,14 @@ def fixed_limits(model: Model, free: Collection[str] = ()) -> tuple[ScopeLimit, 
     return tuple(sorted(dict.fromkeys(limits), key=lambda limit: KIND_ORDER.index(limit.kind)))
 
 
+def length_parameters(model: Model, among: Collection[str]) -> tuple[str, ...]:
+    """Return those of the parameters `among` that set the length of a sequence, but no number of nodes."""
+    parts = [declared for _, declared in _named_parts(model)]
+    lengths = _names_in(*(part.max_len for part in parts if isinstance(part, Seq)))
+    counts = _names_in(*(part.n for part in parts if isinstance(part, Node)))
+    return tuple(name for name in among if name in lengths and name not in counts)
+
+
 def _named_parts(model: Model) -> Iterator[tuple[str, Declaration]]:
     """Yield each declaration in a model's variables and arguments once, with its name or else that of its place."""
     pending = [(name, declared) for name, declared in model._declared.items() if not name.startswith("_")]
