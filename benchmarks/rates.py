@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 from measuring import CORPUS, QUORATE, environment
 
@@ -68,11 +69,24 @@ def keeps_symmetry(path: Path) -> bool | None:
 def is_proved_for_any_size(path: Path) -> bool:
     if not compiles(path):
         return False
+    return bool(proof_report("prove", str(path), "-p", "fixed=True", "--workers", "1").get("unbounded"))
+
+
+def proof_report(*arguments: str) -> dict[str, Any]:
+    """Return the JSON report of a proof, which is empty unless the proof succeeds."""
     try:
-        proof = run("prove", str(path), "-p", "fixed=True", "--workers", "1", "--format", "json", seconds=PROOF_SECONDS)
+        proof = run(*arguments, "--format", "json", seconds=PROOF_SECONDS)
     except subprocess.TimeoutExpired:
-        return False
-    return proof.returncode == Exit.HOLDS and bool(json.loads(proof.stdout)["unbounded"])
+        return {}
+    return json.loads(proof.stdout) if proof.returncode == Exit.HOLDS else {}
+
+
+def is_proved_with_lemmas(path: Path) -> bool:
+    """Run the command in a model's first line, and return True if it proves every goal for any size."""
+    header = path.read_text(encoding="utf-8").splitlines()[0]
+    target, *options = header.removeprefix("# Command: quorate prove ").split()
+    report = proof_report("prove", str(path.parent / target), *options)
+    return bool(report.get("unbounded")) and not report["tried"]
 
 
 def rate(measure: Callable[[Path], bool | None], paths: list[Path]) -> str:
@@ -96,6 +110,9 @@ def main() -> None:
     print("| | as written | repaired |\n|---|--:|--:|")
     for name, measure in measures.items():
         print(f"| {name} | {rate(measure, drafts)} | {rate(measure, repaired)} |", flush=True)
+    if not options.no_proofs:
+        with_lemmas = sorted((CORPUS.parent / "lemmas").glob("*.py"))
+        print(f"\nProved for any size with written lemmas: {rate(is_proved_with_lemmas, with_lemmas)}")
 
 
 if __name__ == "__main__":

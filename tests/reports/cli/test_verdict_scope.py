@@ -347,3 +347,15 @@ def test_a_constant_is_traced_through_a_module_that_was_loaded_after_another_mod
         source = f"from {module} import TOP\nclass M(Model):\n    x = Int(0, TOP, init=0)\n"
         limits = fixed_limits(find_model(write(source, f"uses_{module}.py"))())
         assert {f"BASE={size}", f"TOP={size + 1}"} <= set(map(format_limit, limits))
+
+
+@pytest.mark.slow
+def test_a_proof_at_one_size_shows_the_edit_that_frees_each_constant(quorate):
+    module = "N, MAX_TERM, MAX_LOG = 3, 2, 1"
+    body = "Server = Node(N)\n    log = Seq(Int(0, MAX_TERM), MAX_LOG, init=[])\n    index = Int(0, MAX_LOG, init=0)"
+    write(VOTE.format(module=module, body=body, quorum="N // 2 + 1"))
+    report = flat(quorate("prove", "model.py"))
+    assert "No other size was tried" in report
+    assert "N = Param(3)" in report
+    assert "MAX_TERM = Bound(2)" in report
+    assert "MAX_LOG = Bound" not in report

@@ -32,8 +32,8 @@ class Cluster(Model):
     Terms = Map(N, Term)
     Report = Record(node=N, ok=Bool())
     reports = Set(Report, init=set())
-    few = Map(N, Set(Term, capacity=1), init=set())
-    Batch = Record(terms=Set(Term, capacity=1))
+    few = Map(N, Set(Int(0, 9), capacity=1), init=set())
+    Batch = Record(terms=Set(Int(0, 9), capacity=1))
     batches = Map(N, Batch, init=Batch(terms=set()))
 
     def others(self, n):
@@ -115,8 +115,9 @@ def test_a_construct_is_reported_at_its_line(name, tmp_path):
 @pytest.mark.parametrize(
     ("condition", "weak"),
     [
-        ("len({self.term[n] for n in self.up}) == len(self.up)", [refusals.NO_DUPLICATES]),
-        ("len(set(terms)) == len(terms)", [refusals.NO_DUPLICATES]),
+        ("len({self.term[n] for n in self.up}) == len(self.up)", []),
+        ("len({self.term[n] for n in self.N}) == len(self.up)", [refusals.NO_DUPLICATES]),
+        ("len(set(terms)) == len(terms)", []),
         ("len([n for n in self.N if self.term[n]]) == len(self.up)", []),
         ("len(self.up) + len([n for n in self.N if self.term[n]]) == len([n for n in self.N if self.log[n]])", []),
         ("sum(m.term for m in self.network.of(self.Vote)) <= self.highest", [refusals.SUM_OVER_BAG]),
