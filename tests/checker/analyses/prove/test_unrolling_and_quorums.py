@@ -25,8 +25,10 @@ from quorate import (
     prove,
     require,
 )
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized import prover, query_solver
 from quorate.compiler.build import ModelBuild
+from quorate.host.deadline import Deadline
 
 pytestmark = pytest.mark.slow
 
@@ -222,9 +224,8 @@ def test_only_the_true_invariants_are_proved(model, monkeypatch):
     skip_validation(monkeypatch)
     monkeypatch.setattr(query_solver, "MAX_SECONDS", 1.0)
     result = prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), FREE[model],
-        query_time=60, workers=1, stopped=lambda: False, report=lambda line: None,
-    )  # fmt: skip
+        ModelBuild(model), model.model_properties(), (), FREE[model], ProofOptions(), Deadline()
+    )
     assert not result.unsupported
     assert {goal.name for goal in result.goals} == names(model, are_true=True)
 
