@@ -246,6 +246,34 @@ def test_the_encoding_is_exact(model):
     assert result.coverage().undecided == sampled
 
 
+GIGA = 10**9
+HUGE = 2**59
+
+
+class BeyondMachineIntegers(Successor):
+    """In Python, each of these is false at x = 4 * GIGA."""
+
+    @invariant
+    def quotient_is_small(self):
+        return all(value <= 3 * GIGA for value in {abs(self.x * GIGA) // GIGA})
+
+    @invariant
+    def minimum_is_large(self):
+        return all(value >= -4 * HUGE for value in {min(-self.x * GIGA, 0)})
+
+    @invariant
+    def loop_is_short(self):
+        total = 0
+        for number in range(max(self.x * GIGA, 0) // HUGE):
+            total = 2 * number - total
+        return total <= 4
+
+
+@pytest.mark.parametrize("name", ["quotient_is_small", "minimum_is_large", "loop_is_short"])
+def test_no_bound_follows_from_the_range_of_machine_integers(name):
+    assert prove(BeyondMachineIntegers, properties=[name], for_any=["top"], workers=1).unbounded == ()
+
+
 def test_the_length_of_an_unrolled_sequence_stays_fixed():
     without = sorted(names(Unrolled, are_true=False))
     result = prove(Unrolled, without=without, for_any=["nodes", "length"], workers=1)
