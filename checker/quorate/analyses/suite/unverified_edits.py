@@ -29,8 +29,10 @@ class ExaminedCheck:
     def has_uncompared_edit(self) -> bool:
         """True if the recorded version was not examined, although it could have changed the result."""
         outcome = self.outcome
-        has_findings = self.edits.actions or any(edit != PropertyEdit() for edit in self.edits.properties.values())
-        if has_findings or not outcome.check.expects_to_hold:
+        # A version with the recorded actions may still lack the recorded properties.
+        properties = self.edits.properties.values()
+        lacks_properties = properties and all(edit == PropertyEdit() for edit in properties)
+        if (self.edits.has_old_version and not lacks_properties) or not outcome.check.expects_to_hold:
             return False
         if any(loss.kind in ("redefined", "code changed") for loss in outcome.lost):
             return True

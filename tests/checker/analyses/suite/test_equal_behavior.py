@@ -138,6 +138,20 @@ def test_the_order_of_fields_is_part_of_a_property():
     assert {"advances was redefined", "limited is weaker"} <= set(map(str, result.lost_claims))
 
 
+def test_a_wider_range_and_a_new_class_name_hide_no_order():
+    swap = [("    term:", "    first:"), ("    offset:", "    term:"), ("    first:", "    offset:")]
+    result = after(*swap, ("Position", "Place"), ("Int(0, 3,", "Int(0, 4,"))
+    assert "limited" in [loss.subject for loss in result.lost_claims]
+
+
+def test_a_renaming_does_not_clear_an_assertion_that_the_instance_omits():
+    assertion = ("self.length += 1", "self.length += 1\n        if size > 2:\n            assert self.length < 3")
+    Path("m.py").write_text(MODEL.replace(*assertion))
+    run_suite(update=True, workers=1).assert_verified()
+    git("commit", "-am", "Assert")
+    assert after(assertion, ("length < 3", "length < 9"), RENAME).lost_claims
+
+
 def test_a_wider_range_redefines_no_property():
     assert after(("Int(0, 3,", "Int(0, 4,")).lost_claims == ()
 

@@ -59,6 +59,7 @@ def after_edit(tmp_path, monkeypatch):
     ("keys", "old", "new", "loss"),
     [
         ("", "TOP = 2", "TOP = 1", "TOP=1 instead of TOP=2"),
+        ("", "TOP = 2", "TOP = Param(1)", "TOP=1 instead of TOP=2"),
         ('engine = "simulate"\nwalks = 9', "n=Int(0, 3)", "n=Int(0, 2)", "Put.n in 0..2 instead of 0..3"),
         ("reduce = true", "Network(Put)", "Network(Put, duplicates=False, capacity=2)", "without loss and duplication"),
         ('faults = "crash=1"', "init=set()", "init=set(), durable=True", "only crashes that keep senders"),
@@ -79,11 +80,12 @@ def test_a_narrower_setting_is_a_lost_claim(after_edit, keys, old, new, loss):
         ({"range n": "-1..1"}, {"range n": "0..2"}, True),
         ({"fires put": "yes", "fires get": "yes"}, {"fires put": "yes"}, True),
         ({"fires put": "yes", "fires get": "yes"}, {"fires access": "yes"}, False),
+        ({"fires put": "yes"}, {"fires idle": "yes", "fires write": "no"}, True),
         ({}, {"fires put": "no"}, False),
     ],
 )
 def test_settings_are_compared_by_what_they_cover(old, new, is_narrower):
-    assert bool(narrower_setting(old, new, has_other_parameters=False)) == is_narrower
+    assert bool(narrower_setting(old, new)) == is_narrower
 
 
 @pytest.mark.slow

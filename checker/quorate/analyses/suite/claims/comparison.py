@@ -199,7 +199,10 @@ class _ClaimComparison:
             yield LostClaim(self.check, "weaker", name, f"was {old.evidence}, and is now {new.evidence}")
             return
         narrowings = list(_narrowings(old.scope, new.scope))
-        narrowings += narrower_setting(old.scope.setting, new.scope.setting, has_other_parameters=bool(narrowings))
+        # A constant may have become a parameter.
+        added = {f"constant {key}": str(value) for key, value in new.scope.fixed.items() if key not in old.scope.fixed}
+        setting = {**added, **new.scope.setting}
+        narrowings += narrower_setting(old.scope.setting, setting, has_other_parameters=bool(narrowings))
         if narrowings:
             yield LostClaim(self.check, "narrower", name, f"now covers {join_names(narrowings)}")
         bounds = [] if self.has_same_states else list(filter(self._may_be_tighter, new.scope.bounds))

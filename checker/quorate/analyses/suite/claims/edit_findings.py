@@ -58,6 +58,7 @@ class EditFindings:
     """The actions that take other steps, although no count shows that."""
     is_renaming: bool = False
     """True if the model and its claims are equal to the recorded ones, apart from names."""
+    has_old_version: bool = field(default=False, compare=False)
 
 
 NO_FINDINGS = EditFindings()

@@ -14,7 +14,9 @@ from quorate.data.results import ActionCoverage
 from quorate.language.model import Model
 from quorate.language.networks import DuplicatingNetworkType
 from quorate.language.params import evaluate_constant
+from quorate.language.transform.duplicating_networks import DuplicateDelivery
 from quorate.language.types import MapType, NetworkType
+from quorate.language.types.networks import loss_actions
 
 KINDS = ("constant", "nodes", "range", "capacity", "faults", "durable", "fires")
 
@@ -34,7 +36,10 @@ def describe_setting(model: Model, limits: Iterable[ScopeLimit], actions: Iterab
             setting[f"durable {name}"] = "yes" if is_durable else "no"
     # The steps of a transaction have generated names, which any edit can change.
     written = (action for action in actions if action.label == action.name)
-    return setting | {f"fires {action.name}": "yes" if action.generated else "no" for action in written}
+    # The faults of a network are recorded above, whether or not they are steps.
+    faults = {*loss_actions(model._meta.variables), *model._declarations(DuplicateDelivery)}
+    own = (action for action in written if action.name not in faults)
+    return setting | {f"fires {action.name}": "yes" if action.generated else "no" for action in own}
 
 
 def _network_faults(network: NetworkType) -> Iterator[str]:
@@ -46,7 +51,9 @@ def _network_faults(network: NetworkType) -> Iterator[str]:
         yield "reordering"
 
 
-def narrower_setting(old: Mapping[str, str], new: Mapping[str, str], *, has_other_parameters: bool) -> list[str]:
+def narrower_setting(
+    old: Mapping[str, str], new: Mapping[str, str], *, has_other_parameters: bool = False
+) -> list[str]:
     """Describe what `new` covers in place of `old`, wherever that is less."""
     found = {kind: list(_narrowings(kind, _entries(old, kind), _entries(new, kind))) for kind in KINDS}
     # Sizes follow from the parameters and constants, and the actions that fire follow from everything else.
@@ -64,7 +71,7 @@ def _entries(setting: Mapping[str, str], kind: str) -> dict[str, str]:
 def _narrowings(kind: str, old: Mapping[str, str], new: Mapping[str, str]) -> Iterator[str]:
     renamed = pair_renamings(list(old), list(new))
     # An action that is gone may have been merged into a new one.
-    has_replacement = not new or any(new[name] == "yes" for name in new.keys() - old.keys())
+    has_replacement = not new or {new[name] for name in new.keys() - old.keys()} == {"yes"}
     for name, before in old.items():
         after = new.get(renamed.get(name, name), "no" if kind == "fires" and not has_replacement else before)
         if after != before and (text := _narrowing(kind, name, before, after)):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from itertools import zip_longest
 from typing import Any
 
 from quorate.analyses.suite.edits.shared_state import InstancePair, OtherTypesError
@@ -29,8 +30,8 @@ def compiles_differently(pair: InstancePair, old: Property, new: Property) -> bo
         pair.counterparts(before, after, read_set(before.properties))
     except OtherTypesError:
         # A wider range or a further field changes the code of every reader, but not what it states.
-        orders = _field_orders(after)
-        return any(orders.get(name, fields)[: len(fields)] != fields for name, fields in _field_orders(before).items())
+        orders = zip_longest(_field_orders(before), _field_orders(after), fillvalue=())
+        return any(new_fields[: len(old_fields)] != old_fields for old_fields, new_fields in orders)
     return _digest(pair.old, before, pair.renamed) != _digest(pair.new, after, {})
 
 
@@ -52,8 +53,9 @@ class _VersionDigester(StableDigester):
         return self.digest(type_key(value)) if isinstance(value, Type) else super()._describe_object(value)
 
 
-def _field_orders(system: ir.System) -> dict[str | None, list[str]]:
+def _field_orders(system: ir.System) -> list[tuple[str, ...]]:
     """Return the fields of each class in the properties whose values are ordered by them."""
     kinds = (getattr(node, "type", None) for node in walk_ir(system.properties))
     records = (kind for kind in kinds if isinstance(kind, RecordType) and kind.python_class is not None)
-    return {kind.name: list(kind.fields) for kind in records if kind.is_tuple or has_order(kind.python_class)}
+    ordered = {kind.name: tuple(kind.fields) for kind in records if kind.is_tuple or has_order(kind.python_class)}
+    return list(ordered.values())

@@ -178,10 +178,11 @@ class _ClassExaminer:
             with suppress(LoadError, UsageError):
                 actions = self._examine_actions()
         return [
-            EditFindings(is_renaming=True)
+            EditFindings(is_renaming=True, has_old_version=True)
             if item in renamed
             else replace(
                 actions,
+                has_old_version=True,
                 actions=_for_any_size(actions.actions) if item.free else actions.actions,
                 properties=dict(
                     self._examine_property(item, claim) for claim in (*item.redefined, *self._recompiled(item))
@@ -215,7 +216,7 @@ class _ClassExaminer:
         values = describe_model(item.outcome.check, old).values
         recorded = {part for claim in claims for part in (claim.subject, *claim.scope.bounds, *claim.scope.fairness)}
         setting = describe_setting(old, fixed_limits(old), ())
-        if any(narrower_setting(claim.scope.setting, setting, has_other_parameters=False) for claim in claims):
+        if any(narrower_setting(claim.scope.setting, setting) for claim in claims):
             return False
         return recorded <= known and all(claim.scope.fixed == values for claim in claims)
 

@@ -51,6 +51,10 @@ def _nameless_parts(model: Model) -> Iterator[object]:
     yield [bound.name for bound in bound_fingerprints(source) if not bound.steps]
     yield [getattr(model._declared[name], "durable", None) for name in metadata.variables]
     system = compile_model(model, properties)
+    # The compiler omits a branch that this instance never takes, but a claim covers the assertions in it.
+    compiled = {site.span for site in system.sites if site.kind == "assert"}
+    assertions = source.assertions()
+    yield [item.digest for item in assertions] if len(compiled) < len(assertions) else []
     digester = _NamelessDigester(system, metadata.variables)
     yield digester.variables
     yield digester.digest((system.actions, system.properties, system.constraints, system.temporal))
