@@ -5,10 +5,34 @@ Take a fair run that violates the property, and collect *facts*, which hold in a
 
 1. Settle. A measure that late steps move in only one direction stops changing, because it is finite.
 2. Drain. A fair step is *useful* if it is enabled and would change something that has settled. If fairness would force
-   such a step, it is a fact that none is useful.
+   such a step, it is a fact that none is useful. That requires:
+   (a) while the step is useful, no late step that changes the state counts toward the same fairness
+       constraint, and
+   (b) late steps keep it useful. Strong fairness does not need (b) if (a) also holds while the step
+       is not useful.
 3. Conclude if the facts imply the goal, which contradicts the violation.
 
-`docs/explanation/liveness-proofs.md` has the soundness argument.
+The first facts are the invariants, "the goal is false", and the premise of a `leads_to` if every step
+that leaves the goal false preserves it. The goal of `eventually_always` may be true again and again,
+so it is a measure, and is known to be false only once it has settled.
+
+Soundness. Fix the parameters. A measure has finitely many cells and values, so it moves in one
+direction only finitely often. All steps are therefore eventually late, and the order in which the
+measures settle is a lexicographic ranking function. If a fair action were useful infinitely often, so
+would be one of its finitely many steps. By (b) that step stays enabled, so fairness forces a step that
+contradicts (a). If the facts imply the goal, it holds from some point on, which satisfies each of the
+four kinds of property.
+
+z3 decides each premise for all parameter values. These side conditions cover what it does not see:
+
+* An extra encoded step would prove progress that never happens. An action's fairness is used only if
+  its guards and arguments have an exact encoding, which validation compares in both directions.
+* A bound makes any counter settle. No `within` may prune a step of the run, and the model
+  may have no constraint.
+* So does a type's limit. A number settles only if no late step overflows it, a sequence may grow only
+  within its maximum length, and a bag may only shrink. Unbounded integers are not measures.
+* A step that changes only history would count as taken, so the proof uses the model without history.
+* A `leads_to` is true if its premise never holds, so it is vacuous unless a search reaches the premise.
 """
 
 from __future__ import annotations

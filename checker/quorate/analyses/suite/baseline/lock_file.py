@@ -23,6 +23,8 @@ from quorate.data.errors import UsageError
 from quorate.host.input import read_input_text
 
 VERSION = 7
+"""Older versions are still compared. Version 6 misses lower constants, fewer faults and dead actions,
+and version 5 also misses some weakened assertions and detectors."""
 FIRST_VERSION_WITH_CLAIMS = 5
 HEADER = "# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code."
 LOSS_PREFIX = "# Lost claim, accepted by --update: "

@@ -1,4 +1,9 @@
-"""The selection of the edits to examine, and of the old version to compare them with."""
+"""The selection of the edits to examine, and of the old version to compare them with.
+
+Actions are compared in a few checks that together switch on every feature. If an action runs a check
+or has a bound, they include the largest value of each parameter. A proof for any size adds an instance
+at `PROOF_SIZE`, and loses its claim if the edit has a new integer above 1.
+"""
 
 from __future__ import annotations
 
