@@ -29,7 +29,7 @@ class Counter(Model):
     Entry(
         "Q003",
         "unsupported state type",
-        "Use Bool, Int, Node, an Enum class, Option, Record, Map, Set, Seq or Bag.",
+        "Use Bool, Int, Node, an Enum class, Literal, Option, Record, Tuple, a dataclass, Map, Set, Seq or Bag.",
         """\
 class Lock(Model):
     Client = Node(2)
