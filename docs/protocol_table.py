@@ -1,8 +1,7 @@
-"""Generator of the table in the protocol index (`make docs`), from the catalog, the suites and the planted bugs."""
+"""Generator of the tables in the protocol index (`make docs`), from the catalog and the suites."""
 
 from __future__ import annotations
 
-import tomllib
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -16,20 +15,31 @@ from quorate_reports.cli.catalog import ShippedModel, group_by_family, load_ship
 from quorate_reports.text.properties import LIVENESS_KINDS
 
 FOLDER = Path(__file__).parent / "reference" / "protocols"
-PLANTED = Path(__file__).parents[1] / "tests" / "planted" / "bugs"
-HEADER = "| model | kind | searched | proved for any size | bugs caught |\n|---|---|---|---|---|\n"
+SPECIFICATIONS_HEADER = "| model | searched exhaustively | proved for any size |\n|---|---|---|\n"
+ILLUSTRATIONS_HEADER = "| family | models |\n|---|---|\n"
 MAX_NAMED_PROPERTIES = 3
 
 
 def index_text() -> str:
-    """Return the text of the index page, with a current table."""
-    before, _, rest = (FOLDER / "index.md").read_text(encoding="utf-8").partition(HEADER)
-    _, _, after = rest.partition("\n\n")
-    rows = []
+    """Return the text of the index page, with current tables."""
+    specifications: list[str] = []
+    illustrations: list[str] = []
     for idea, family in group_by_family(load_shipped_models()).items():
-        rows.append(f"| **{idea}** | | | | |\n")
-        rows += map(_row, family)
-    return f"{before}{HEADER}{''.join(rows)}\n{after}"
+        rows = [_row(item) for item in family if item.kind == "specification"]
+        if rows:
+            specifications += [f"| **{idea}** | | |\n", *rows]
+        links = [_link(item.name) for item in family if item.kind != "specification"]
+        if links:
+            illustrations.append(f"| {idea} | {', '.join(links)} |\n")
+    text = (FOLDER / "index.md").read_text(encoding="utf-8")
+    text = _replace_rows(text, SPECIFICATIONS_HEADER, specifications)
+    return _replace_rows(text, ILLUSTRATIONS_HEADER, illustrations)
+
+
+def _replace_rows(text: str, header: str, rows: Sequence[str]) -> str:
+    before, rest = text.split(header)
+    _, _, after = rest.partition("\n\n")
+    return f"{before}{header}{''.join(rows)}\n{after}"
 
 
 def _row(item: ShippedModel) -> str:
@@ -40,7 +50,7 @@ def _row(item: ShippedModel) -> str:
     ]
     searches = [check for check in passing if isinstance(check, SearchCheck) and not check.is_big]
     proofs = [check for check in passing if isinstance(check, ProofCheck) and "any" in check.parameters.values()]
-    cells = [_link(item.name), str(item.kind), _searched(searches), _proved(proofs), _bugs_caught(item.name)]
+    cells = [_link(item.name), _searched(searches), _proved(proofs)]
     return f"| {' | '.join(cells)} |\n"
 
 
@@ -89,16 +99,6 @@ def _proved(proofs: Sequence[SuiteCheck]) -> str:
 
 def _invariants(check: SuiteCheck) -> list[str]:
     return [prop.name for prop in find_model(check.spec)._meta.model_properties() if prop.is_any_invariant]
-
-
-def _bugs_caught(name: str) -> str:
-    """Count the broken variants in a model's suite, and the edits that the tests plant in a copy of it."""
-    failing = {find_model(check.spec) for check in read_shipped_suite(name).checks if check.verdict == "violated"}
-    variants = sum(model.expected is not None for model in failing)
-    path = PLANTED / f"{name}.toml"
-    edits = len(tomllib.loads(path.read_text(encoding="utf-8")).get("bug", ())) if path.is_file() else 0
-    counts = [pluralize(count, noun) for count, noun in ((variants, "variant"), (edits, "edit")) if count]
-    return ", ".join(counts) or "–"
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The examples of docs/reference/python-subset.md behave as in CPython, and cover Python's syntax and library."""
+"""The examples of python-subset.md and python_examples.md behave as in CPython, and cover its syntax and library."""
 
 import ast
 import builtins
@@ -16,9 +16,13 @@ from quorate.data.errors import LoadError
 pytestmark = pytest.mark.never_sampled
 
 PAGE = (Path(__file__).parents[2] / "docs/reference/python-subset.md").read_text()
-MODEL, *BLOCKS = re.findall(r"```py\n(.*?)```", PAGE, re.DOTALL)
+EXAMPLES = PAGE + Path(__file__).with_name("python_examples.md").read_text()
+MODEL, ENUM, HELPERS, *BLOCKS = re.findall(r"```py\n(.*?)```", EXAMPLES, re.DOTALL)
 ACCEPTED = [example for block in BLOCKS for example in block.split("\n\n")]
-LIMITS, MISTAKES = (block.split("\n\n") for block in re.findall(r"```diff\n(.*?)```", PAGE, re.DOTALL))
+PAGE_LIMITS, MISTAKES, OTHER_LIMITS = (
+    block.split("\n\n") for block in re.findall(r"```diff\n(.*?)```", EXAMPLES, re.DOTALL)
+)
+LIMITS = [*PAGE_LIMITS, *OTHER_LIMITS]
 DIFFS = [*LIMITS, *MISTAKES]
 REFUSED = ["\n".join(re.findall(r"(?m)^-(.*)", diff)) for diff in DIFFS]
 REWRITES = ["\n".join(re.findall(r"(?m)^\+(.*)", diff)) for diff in DIFFS]
@@ -40,7 +44,7 @@ def load(probe, folder):
             for number, body in enumerate(bodies)
         )
         imports = "from collections import Counter\nfrom enum import IntEnum\nfrom itertools import *\n"
-        return probe.load(imports + MODEL + "".join(actions), folder)()
+        return probe.load(imports + ENUM + MODEL + HELPERS + "".join(actions), folder)()
 
     return with_actions
 

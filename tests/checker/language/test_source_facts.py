@@ -58,8 +58,8 @@ def test_every_public_method_of_a_value_is_classified(kind):
     assert {name for name in dir(kind) if not name.startswith("_")} - reading <= MUTATING_METHODS
 
 
-def test_the_reference_page_changes_the_state_only_by_known_writes(repository: Path):
-    page = (repository / "docs/reference/python-subset.md").read_text()
+def test_the_python_examples_change_the_state_only_by_known_writes(repository: Path):
+    page = (repository / "tests/conformance/python_examples.md").read_text()
     section = page.partition("### Methods of the state")[2].split("```")[1].removeprefix("py")
     statements = ast.parse(textwrap.dedent(section)).body
     assert len(statements) > 10
