@@ -136,3 +136,10 @@ def test_report_warns_only_if_the_best_repair_loses_behavior(loss):
     whole, lossy = Mend((), (), 1), Mend((), (), 1, **loss)
     assert repair_notes(MendResult("Store", {}, "fresh", (lossy, whole), 2)) == [LOSSY_WARNING]
     assert repair_notes(MendResult("Store", {}, "fresh", (whole, lossy), 2)) == []
+
+
+@pytest.mark.slow
+def test_the_first_repair_of_an_expiring_lock_is_a_fencing_token(quorate, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    quorate("new", "lock.py", "--like", "lock")
+    assert "1  in write, line 29: require(self.mine[c] >= self.written)" in quorate("mend", "lock.py").out
