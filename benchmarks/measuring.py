@@ -66,8 +66,8 @@ USERS = {
         (HERE / "users" / "view_change_gap.py", {"max_view": 3, "max_ops": 2}, 22),
     ]
 }
-"""Searches of users' models, keyed by file name. Unlike `--max-states`, a depth limit gives the same distinct states
-with and without symmetry reduction."""
+"""Searches of model-written drafts, keyed by file name. Unlike `--max-states`, a depth limit gives the same distinct
+states with and without symmetry reduction."""
 
 
 @dataclass(frozen=True)

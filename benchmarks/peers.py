@@ -1,4 +1,4 @@
-"""Compares single-threaded Quorate with hand-written C++ and SPIN, if installed. See benchmarks/README.md."""
+"""Compares single-threaded Quorate with specialized C++ and SPIN, if installed. See benchmarks/README.md."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ SEARCHES = BY_HAND | {name: USERS[name] for name in ("lost_incarnation", "stale_
 
 
 def compiled_by_hand(name: str, folder: Path) -> Path | None:
-    """Compile a hand-written search. Return None if g++ is missing."""
+    """Compile a specialized search. Return None if g++ is missing."""
     if shutil.which("g++") is None:
         return None
     subprocess.run(["g++", "-O3", "-march=native", "-o", folder / name, HERE / "by_hand" / f"{name}.cpp"], check=True)

@@ -1,4 +1,4 @@
-"""Search throughput on users' models, optionally relative to another installation. See benchmarks/README.md."""
+"""Search throughput on model-written drafts, optionally relative to another installation. See benchmarks/README.md."""
 
 from __future__ import annotations
 
