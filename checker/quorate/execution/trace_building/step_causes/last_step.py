@@ -52,7 +52,9 @@ def with_assertion_cause(trace: Trace, model: Model, run: Execution, fault: Faul
     if replay is None or not (text := facts_text(facts)):
         return trace
     # The failing step has no successor, so the values that it has already changed appear nowhere in the trace.
-    view = next(value for value in replay.scope_at(len(replay.visits) - 1).values() if isinstance(value, Model))
+    # The assertion may be in a function without `self`, so the scopes of its callers count too.
+    scopes = map(replay.scope_at, reversed(range(len(replay.visits))))
+    view = next(value for scope in scopes for value in scope.values() if isinstance(value, Model))
     cells = []
     for path in _cells_read(model, run, facts):
         kind = model._meta.variables[path[0]]
