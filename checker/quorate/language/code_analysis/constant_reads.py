@@ -452,13 +452,23 @@ def _printable(value: Any) -> Any:
 
 def _has_number(value: Any) -> bool:
     """Return True for a number, a range, or a table that contains a number."""
-    if isinstance(value, dict):
-        return any(map(_has_number, [*value, *value.values()]))
-    if isinstance(value, tuple | list | set | frozenset):
-        return any(map(_has_number, value))
-    if (fields := _fields(value)) is not None:
-        return _has_number(fields)
-    return isinstance(value, numbers.Real | range) and not isinstance(value, enum.Enum)
+    # A table may be nested too deeply for recursion, or contain itself.
+    pending = [value]
+    visited: dict[int, Any] = {}
+    while pending:
+        item = pending.pop()
+        if id(item) in visited:
+            continue
+        visited[id(item)] = item
+        if isinstance(item, dict):
+            pending += [*item, *item.values()]
+        elif isinstance(item, tuple | list | set | frozenset):
+            pending += item
+        elif (fields := _fields(item)) is not None:
+            pending.append(fields)
+        elif isinstance(item, numbers.Real | range) and not isinstance(item, enum.Enum):
+            return True
+    return False
 
 
 def _is_quantity(value: Any) -> bool:
