@@ -340,8 +340,9 @@ class ThreeNodes(FiveNodes):
 
 
 @pytest.mark.slow
-def test_a_hidden_node_type_keeps_its_own_size():
-    assert quorate.prove(ThreeNodes, for_any=["N"], workers=1).exit_code == Exit.SAFETY
+def test_a_hidden_node_type_of_another_size_is_refused():
+    with pytest.raises(quorate.LoadError, match="Q029"):
+        quorate.prove(ThreeNodes, for_any=["N"], workers=1)
 
 
 class Bounded(Model):

@@ -392,6 +392,6 @@ class UndefinedUnlessBlocked(TwoWaysDown):
 @pytest.mark.parametrize("model", [TwoWaysDown, SlipFails, UndefinedUnlessBlocked])
 def test_a_shrunk_walk_may_pass_another_failure(monkeypatch, model):
     """The kernel stops at a state's first failing step, so it could not repeat the later step of a shrunk walk."""
-    monkeypatch.setattr(shrink, "_shrink_by_shortcuts", lambda kernel, failure, deadlock: failure)
+    monkeypatch.setattr(shrink, "_shrink_by_shortcuts", lambda kernel, failure, *_: failure)
     traces = [quorate.simulate(model, seed=seed, walks=1, threads=1).trace for seed in range(6)]
     assert any(trace.steps[-1].action == "fall" for trace in traces)

@@ -167,11 +167,11 @@ def test_a_module_level_parameter_belongs_to_each_model():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("guard", ["len(self.yes) != N", 'f"{len(self.yes):b}" != "111" and len(self.yes) != N'])
-def test_a_parameter_without_self_is_never_compared_silently(quorate, guard):
+def test_a_parameter_without_self_means_its_value(guard):
     load(VOTE.format(module="N = Param(3)\nServer = Node(N)", body="pass", guard=guard))
-    outcome = quorate("check", "model.py", "--no-z3")
-    assert outcome.code not in (Exit.HOLDS, Exit.INTERNAL)
-    assert "self.N" in outcome.out + outcome.err
+    result = api.check(find_model("model.py")(N=2), deadlock=True)
+    assert result.exit_code == Exit.DEADLOCK
+    assert [step.action for step in result.trace.steps[1:]] == ["vote", "vote"]
 
 
 CONFIG = """
