@@ -38,6 +38,9 @@ class Version(Declaration):
         if not isinstance(count, int | Expression):
             hint = "write Version(5), for at most five versions in use at once"
             raise DeclarationError("Q015", "Version needs the number of slots as an integer", hint)
+        offset: Any = plus
+        if isinstance(offset, Expression):
+            raise DeclarationError("Q012", "plus= cannot be a parameter", "write a number, as in plus=1")
         self.slots, self.plus = slots, plus
 
     def __add__(self, offset: int) -> OffsetVersion:

@@ -13,6 +13,8 @@ from quorate.compiler.source import SourceFunction
 from quorate.execution.explanation.causes.line_budget import LineBudget, LinesExhausted
 from quorate.execution.expressions.expression_values import EvalFailure, try_eval
 from quorate.language.code_analysis.placeholder_reads import ResolveReads
+from quorate.language.model import Model
+from quorate.language.placeholders.values import placeholders_in
 from quorate.language.runtime import runtime_hooks
 from quorate.language.source.bytecode import HOOKS
 from quorate.language.type_forms.aliases import EXPRESSION_FILENAME
@@ -40,6 +42,10 @@ class TracedReturn:
 def trace_return(function: SourceFunction, env: dict[str, Any]) -> TracedReturn | None:
     """Run a function whose arguments and globals are in `env`. Return None if no single expression decides its value,
     or if it fails before a `return`."""
+    read = [env.get(node.id) for node in function.nodes if isinstance(node, ast.Name)]
+    if any(map(placeholders_in, read)) and not any(isinstance(value, Model) for value in env.values()):
+        # Without the model in scope, a parameter has no value.
+        return None
     tracer = _ReturnTracer(function, env)
     tree = copy.deepcopy(function.tree)
     numbers = {node: number for number, node in enumerate(ast.walk(tree))}
