@@ -54,8 +54,9 @@ FLOORS = {
 CORE_RULE = "the core reaches an extension only through `extension_table`"
 SUITE_RULE = "the checker schedules and judges a suite's checks; the reports call `suite.run` and read its result"
 SUITE_INTERFACE = [
-    *("run", "result", "checks", "claims", "loss_entries", "config", "config_schema", "shipped", "model_facts"),
-    *("answer.SuiteAnswer", "baseline.COUNT_FIELDS", "behavior.BehaviorChange", "vacuity.VacuousInvariant"),
+    *("run", "result", "checks", "claim", "config", "config_schema", "shipped", "model_facts"),
+    *("claims.loss_entries", "baseline.lock_file.COUNT_FIELDS"),
+    *("answer.SuiteAnswer", "behavior.BehaviorChange", "vacuity.VacuousInvariant"),
     *("outcome.CheckOutcome", "outcome.RuleDeparture", "outcome.outcome_exit_code", "base_comparison.BaseComparison"),
 ]
 # The only core files that may name a module of an extension. The first lists the public names.

@@ -395,8 +395,8 @@ FORMULAS = [
     fault(
         "one wide integer is encoded as its neighbor",
         "scalar_encodings",
-        "return value\n\n    def initial(",
-        "return value + (value == 617)\n\n    def initial(",
+        "variable\n\n    def literal(self, value: Any) -> Value:\n        return value",
+        "variable\n\n    def literal(self, value: Any) -> Value:\n        return value + (value == 617)",
         on="Accounts",
     ),
 ]

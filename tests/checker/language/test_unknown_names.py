@@ -60,7 +60,7 @@ def test_a_declaration_lists_its_keywords_without_a_file():
     with pytest.raises(DeclarationError) as refused:
         Network(lossy=True, fifo=True)
     assert str(refused.value) == "Network takes no lossy= or fifo="
-    assert "order=, duplicates=, loss=, capacity= and late=" in refused.value.hint
+    assert "order=, duplicates=, loss=, capacity=, late= and when_full=" in refused.value.hint
     assert all(model in refused.value.hint for model in keyword_hints.DELIVERY_MODELS)
 
 

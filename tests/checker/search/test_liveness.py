@@ -177,11 +177,16 @@ def test_eventually_holds_if_satisfied_within_the_search_budget(cache, budget):
     assert isinstance(result["settles"], Inconclusive)
 
 
-@pytest.mark.parametrize("stop", ["time", "interrupt", "memory"])
+def test_a_search_out_of_time_finds_an_early_cycle_but_confirms_nothing(cache):
+    result = verdicts(check(Counter(), cache_dir=cache, max_time=1e-9))
+    assert isinstance(result["high"], Violated)
+    assert isinstance(result["back_to_zero"], Inconclusive)
+
+
+@pytest.mark.parametrize("stop", ["interrupt", "memory"])
 def test_stopped_search_leaves_liveness_inconclusive(cache, stop):
     polls = itertools.count()
     budget = {
-        "time": {"max_time": 1e-9},
         "interrupt": {"interrupted": lambda: next(polls) > 0},
         "memory": {"max_memory": 1000},
     }[stop]
