@@ -466,7 +466,7 @@ def _has_number(value: Any) -> bool:
             pending += item
         elif (fields := _fields(item)) is not None:
             pending.append(fields)
-        elif isinstance(item, numbers.Real | range) and not isinstance(item, enum.Enum):
+        elif not isinstance(item, enum.Enum) and isinstance(item, numbers.Real | range):
             return True
     return False
 
