@@ -58,9 +58,16 @@ def project(request, tmp_path, monkeypatch):
 def test_recorded_command_gives_compatible_result(project, line, request, capsys):
     release = request.node.callspec.params["project"]
     recorded = json.loads((release / "answers.json").read_text())[line]
-    assert run(shlex.split(line)) == recorded["exit"]
+    if '"cti": {' in json.dumps(recorded):
+        # Which counterexample to induction z3 picks depends on the earlier queries of its process.
+        command = [sys.executable, "-m", "quorate", *shlex.split(line), "--z3-time", "1m"]
+        done = subprocess.run(command, capture_output=True, encoding="utf-8", check=False)
+        code, output = done.returncode, done.stdout
+    else:
+        code, output = run(shlex.split(line)), capsys.readouterr().out
+    assert code == recorded["exit"]
     if "json" in recorded:
-        assert list(ANSWERS["lacking"](recorded["json"], json.loads(capsys.readouterr().out))) == []
+        assert list(ANSWERS["lacking"](recorded["json"], json.loads(output))) == []
 
 
 @pytest.mark.slow
