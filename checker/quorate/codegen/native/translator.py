@@ -59,11 +59,11 @@ class _TranslationUnit:
             raise TypeError(f"native code cannot call {source!r}")
         if source not in self.functions:
             assert source.__qualname__ not in self.module.functions, "two native functions have one name"
-            _FunctionTranslator(self, source).translate()
+            _NativeTranslator(self, source).translate()
         return self.functions[source]
 
 
-class _FunctionTranslator:
+class _NativeTranslator:
     def __init__(self, unit: _TranslationUnit, source: Any) -> None:
         self.unit = unit
         self.source = source

@@ -16,7 +16,7 @@ MAX_ACTORS_PER_TYPE = 64
 AccessMode = Literal["read", "write", "receive", "add", "discard"]
 
 
-class StateCell(NamedTuple):
+class AccessedCell(NamedTuple):
     """A part of a variable: a field of the records in a per-actor map, a message type's tag, or None for the whole."""
 
     variable: int
@@ -27,7 +27,7 @@ class CellAccess(NamedTuple):
     """An access to a cell. `key` selects the entry of a per-actor map, if the arguments of the action determine that.
     `site` is the nearest one that encloses the access."""
 
-    cell: StateCell
+    cell: AccessedCell
     mode: AccessMode
     key: ir.Expr | None
     site: int | None
@@ -44,7 +44,7 @@ def is_message_set(kind: Type) -> bool:
     return isinstance(kind, SetType) and isinstance(kind.element, UnionType)
 
 
-def cells_of(system: ir.System, variable: int) -> dict[StateCell, Type]:
+def cells_of(system: ir.System, variable: int) -> dict[AccessedCell, Type]:
     """Return the cells of a variable, each with the type of its value, or of its messages."""
     kind: Any = system.variables[variable][1]
     parts: dict[Any, Type] = {None: kind}
@@ -53,10 +53,10 @@ def cells_of(system: ir.System, variable: int) -> dict[StateCell, Type]:
     elif actor_type(kind) is not None:
         entry = kind.value_type
         parts = dict(entry.fields) if isinstance(entry, RecordType) else {None: entry}
-    return {StateCell(variable, part): part_type for part, part_type in parts.items()}
+    return {AccessedCell(variable, part): part_type for part, part_type in parts.items()}
 
 
-class FixedValues:
+class KnownValues:
     """The expressions in an action that depend only on its arguments, and cannot fail."""
 
     def __init__(self, part: ir.ActionIR | ir.PropertyIR) -> None:
@@ -116,10 +116,10 @@ def find_accesses(system: ir.System, part: ir.ActionIR | ir.PropertyIR) -> list[
 class _AccessFinder:
     def __init__(self, system: ir.System, part: ir.ActionIR | ir.PropertyIR) -> None:
         self.system = system
-        self.fixed = FixedValues(part)
+        self.fixed = KnownValues(part)
         self.accesses: list[CellAccess] = []
 
-    def record(self, cell: StateCell, mode: AccessMode, key: ir.Expr | None, site: int | None) -> None:
+    def record(self, cell: AccessedCell, mode: AccessMode, key: ir.Expr | None, site: int | None) -> None:
         known = cells_of(self.system, cell.variable)
         fixed_key = key and self.fixed.of(key)
         self.accesses += [CellAccess(part, mode, fixed_key, site) for part in ([cell] if cell in known else known)]
@@ -135,20 +135,20 @@ class _AccessFinder:
             case ir.ActionIR(
                 _, (ir.Choice(domain=ir.Elements(_, ir.Variable(kind), int(tag))), *others), int(network), body
             ) if is_message_set(kind):
-                self.record(StateCell(network, tag), "receive", None, site)
+                self.record(AccessedCell(network, tag), "receive", None, site)
                 return *others, body
             case ir.Assign(slot, value) if self.fixed.is_copy(slot):
                 # Only the fields that are later read from the copy count.
                 return (getattr(value, "index", ()),)
             case ir.Field(_, record, name) if entry := self.fixed.entry(record):
-                self.record(StateCell(entry[0], name), "read", entry[1], site)
+                self.record(AccessedCell(entry[0], name), "read", entry[1], site)
                 return (getattr(record, "index", ()),)
             case ir.Local() | ir.Index() if entry := self.fixed.entry(node):
-                self.record(StateCell(entry[0], None), "read", entry[1], site)
+                self.record(AccessedCell(entry[0], None), "read", entry[1], site)
                 return (getattr(node, "index", ()),)
             case ir.Update(ir.Target(kind, variable, ()), "add" | "discard", (item,)) if is_message_set(kind):
                 mode: AccessMode = "add" if node.operator == "add" else "discard"
-                self.record(StateCell(variable, self.fixed.tag_of(item)), mode, None, site)
+                self.record(AccessedCell(variable, self.fixed.tag_of(item)), mode, None, site)
                 return (item,)
             case ir.Target(_, variable, path):
                 self.record_write(variable, path, site)
@@ -158,10 +158,10 @@ class _AccessFinder:
     def record_write(self, variable: int, path: tuple[Any, ...], site: int | None) -> None:
         keys = actor_type(self.system.variables[variable][1])
         if keys is None or not path or path[0][0].type != keys:
-            self.record(StateCell(variable, None), "write", None, site)
+            self.record(AccessedCell(variable, None), "write", None, site)
         else:
             field = path[1] if len(path) > 1 and isinstance(path[1], str) else None
-            self.record(StateCell(variable, field), "write", path[0][0], site)
+            self.record(AccessedCell(variable, field), "write", path[0][0], site)
 
     def record_read(self, node: Any, site: int | None) -> tuple[Any, ...]:
         rest: tuple[Any, ...]
@@ -182,7 +182,7 @@ class _AccessFinder:
                 tag, rest = None, ()
             case _:
                 return tuple(reversed(child_nodes(node)))
-        self.record(StateCell(variable, tag), "read", None, site)
+        self.record(AccessedCell(variable, tag), "read", None, site)
         return rest
 
 

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, walk_ir
 from quorate.language.types import BoolType, EnumType, IntType, MapType, NodeType, RecordType, Type, UnionType
-from quorate.search.cover.accesses import FixedValues, StateCell
+from quorate.search.cover.accesses import AccessedCell, KnownValues
 
 MAX_PATHS = 256
 
@@ -18,15 +18,15 @@ MAX_PATHS = 256
 class DeadField(NamedTuple):
     """A cell that is overwritten before it is read, whenever the cell `role` of its actor has one of the `values`."""
 
-    cell: StateCell
-    role: StateCell
+    cell: AccessedCell
+    role: AccessedCell
     values: frozenset[int]
 
 
 class ActorStep(NamedTuple):
     action: ir.ActionIR
     actor: ir.Expr
-    fixed: FixedValues
+    fixed: KnownValues
 
 
 def can_be_role(kind: Type) -> bool:
@@ -42,7 +42,9 @@ def zero_names_a_node(kind: Type) -> bool:
     return isinstance(kind, NodeType) and kind.symmetric
 
 
-def dead_roles(steps: Sequence[ActorStep], cell: StateCell, kind: Type, role: StateCell, count: int) -> frozenset[int]:
+def dead_roles(
+    steps: Sequence[ActorStep], cell: AccessedCell, kind: Type, role: AccessedCell, count: int
+) -> frozenset[int]:
     """Return those of the `count` roles in which a private cell is dead. `steps` are all that access either cell."""
     next_roles: dict[int, set[int | None]] = {}
     for value in range(count):
@@ -76,7 +78,7 @@ class _PathFacts(NamedTuple):
 class _StaleFlow:
     """An abstract interpreter of one action. The cell is private, so each access to it is at the actor's key."""
 
-    def __init__(self, step: ActorStep, cell: StateCell, kind: Type, role: StateCell) -> None:
+    def __init__(self, step: ActorStep, cell: AccessedCell, kind: Type, role: AccessedCell) -> None:
         self.action, self.actor, self.fixed = step
         self.cell = cell
         self.kind = kind
@@ -214,7 +216,7 @@ class _StaleFlow:
         return any(len(path) == 1 and path[0][0] == ir.Local(keys, loop.slot) for path in paths)
 
 
-def _path_below(target: ir.Target, cell: StateCell) -> tuple[Any, ...] | None:
+def _path_below(target: ir.Target, cell: AccessedCell) -> tuple[Any, ...] | None:
     """Return the rest of a target's path below a cell, which is empty if it contains the cell. None: they are apart."""
     if target.variable != cell.variable:
         return None

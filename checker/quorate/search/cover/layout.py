@@ -15,7 +15,7 @@ from quorate.codegen.packing.codec import decode, encode
 from quorate.codegen.packing.layout import WORD, cell_layout, field_offset, occupied_bits, slot_type, state_layout
 from quorate.compiler import ir
 from quorate.language.types import BoolType, NodeType, Type
-from quorate.search.cover.accesses import StateCell, cells_of
+from quorate.search.cover.accesses import AccessedCell, cells_of
 from quorate.search.cover.engine.antichains import AntichainStore
 from quorate.search.cover.engine.dead_messages import MessageLiveness
 from quorate.search.cover.engine.findings import FindingLog, NetworkLimit
@@ -77,7 +77,7 @@ class CoverLayout:
 
     # -- masks
 
-    def cell_mask(self, cell: StateCell, rank: int | None) -> int:
+    def cell_mask(self, cell: AccessedCell, rank: int | None) -> int:
         """Return the bits of a cell. In a per-actor map, `rank` selects one entry, and None all of them."""
         name = self.system.variables[cell.variable][0]
         kind: Any = self.system.variables[cell.variable][1]
@@ -91,7 +91,7 @@ class CoverLayout:
             offsets, size = [kind.element.offsets[part.name]], part.cardinality
         return sum((1 << size) - 1 << self.local.offsets[name] + offset for offset in offsets)
 
-    def _mask(self, cells: Iterable[StateCell], rank: int | None = None) -> int:
+    def _mask(self, cells: Iterable[AccessedCell], rank: int | None = None) -> int:
         return functools.reduce(operator.or_, (self.cell_mask(cell, rank) for cell in set(cells)), 0)
 
     def _words(self, mask: int) -> Words:
@@ -202,7 +202,7 @@ class CoverLayout:
     def message_code(self, network: int, message: Any) -> int:
         """Return the code of a message in a default network, or 0 if its type stays in the key."""
         union: Any = self.plan.system.variables[network][1].parts[0]
-        cell = StateCell(network, union.variant_index(message._type.name))
+        cell = AccessedCell(network, union.variant_index(message._type.name))
         if cell not in self.plan.channels:
             return 0
         return encode(message._type, message) << CHANNEL_BITS | self.plan.channels.index(cell) + 1

@@ -12,7 +12,7 @@ from quorate.compiler.ir_walk import walk_ir
 from quorate.data.covering import KeptMessages
 from quorate.data.errors import Span
 from quorate.language.types import BagType, MapType, NetworkType, NodeType, SetType, Type
-from quorate.search.cover.accesses import CellAccess, FixedValues, StateCell, actor_type, cells_of, find_accesses
+from quorate.search.cover.accesses import AccessedCell, CellAccess, KnownValues, actor_type, cells_of, find_accesses
 from quorate.search.cover.dead_fields import ActorStep, DeadField, can_be_role, dead_roles, zero_names_a_node
 from quorate.search.cover.engine.model_code import MAX_CHANNELS, MAX_MESSAGE_BITS
 
@@ -33,7 +33,7 @@ class CoverPlan:
         self.accesses = [find_accesses(system, action) for action in system.actions]
         self.actors = [_choose_actor(accesses) for accesses in self.accesses]
         """The actor of each action, in terms of its arguments. None is the one actor of all other actions."""
-        self._uses = defaultdict[StateCell, list[tuple[Any, ir.Expr | None, CellAccess]]](list)
+        self._uses = defaultdict[AccessedCell, list[tuple[Any, ir.Expr | None, CellAccess]]](list)
         for action, actor, accesses in zip(system.actions, self.actors, self.accesses, strict=True):
             for access in accesses:
                 self._uses[access.cell].append((action, actor, access))
@@ -41,7 +41,7 @@ class CoverPlan:
             for access in find_accesses(system, prop):
                 self._uses[access.cell].append((prop, None, access))
         networks = {n: kind for n, kind in enumerate(declared.values()) if isinstance(kind, NetworkType)}
-        self.channels: list[StateCell] = []
+        self.channels: list[AccessedCell] = []
         """The message types that are compared by inclusion."""
         self.kept: list[KeptMessages] = []
         for variable, network in networks.items():
@@ -51,13 +51,13 @@ class CoverPlan:
         self.tallies = [cell for cell in private if _is_collection(self.cells[cell])]
         self.dead_fields = list(self._find_dead_fields(private))
 
-    def owner_type(self, cell: StateCell) -> Type | None:
+    def owner_type(self, cell: AccessedCell) -> Type | None:
         return actor_type(self.system.variables[cell.variable][1])
 
     def capacity(self, variable: int) -> int | None:
         return getattr(self.system.variables[variable][1], "capacity", None)
 
-    def name(self, cell: StateCell) -> str:
+    def name(self, cell: AccessedCell) -> str:
         if isinstance(cell.part, int):
             return self.cells[cell].describe()
         variable = self.system.variables[cell.variable][0]
@@ -80,7 +80,7 @@ class CoverPlan:
         elif qualified:
             self.kept.append(KeptMessages(name, "capacity", self._span_of(name)))
 
-    def _obstacle(self, cell: StateCell) -> KeptMessages | None:
+    def _obstacle(self, cell: AccessedCell) -> KeptMessages | None:
         """Return why a state with more of these messages may not simulate one with fewer, or None if it does."""
         for part, _, access in self._uses[cell]:
             if access.mode not in ("add", "discard", "receive"):
@@ -90,22 +90,22 @@ class CoverPlan:
             return KeptMessages(self.name(cell), "size", self._span_of(self.system.variables[cell.variable][0]))
         return None
 
-    def _shows_overflow(self, variable: int, qualified: Collection[StateCell]) -> bool:
+    def _shows_overflow(self, variable: int, qualified: Collection[AccessedCell]) -> bool:
         """Return True if each overflow of a capacity leaves too many messages in a state that the search reaches."""
         if len(qualified) < len(cells_of(self.system, variable)) or any(map(self._is_discarded, qualified)):
             return False
         return not self.system.constraints and not any(_may_stop_after_send(a, variable) for a in self.system.actions)
 
-    def _is_discarded(self, cell: StateCell) -> bool:
+    def _is_discarded(self, cell: AccessedCell) -> bool:
         return any(access.mode == "discard" for _, _, access in self._uses[cell])
 
-    def _may_be_dead(self, cell: StateCell) -> bool:
+    def _may_be_dead(self, cell: AccessedCell) -> bool:
         # Even a message that has no effect takes up room.
         return self.capacity(cell.variable) is None and not self._is_discarded(cell)
 
     # -- private cells
 
-    def _is_private(self, cell: StateCell) -> bool:
+    def _is_private(self, cell: AccessedCell) -> bool:
         """Return True if only the steps of its own actor access a cell."""
         uses = self._uses[cell]
         if not uses or isinstance(cell.part, int) or any(isinstance(part, ir.PropertyIR) for part, _, _ in uses):
@@ -114,14 +114,14 @@ class CoverPlan:
             return all(actor is None for _, actor, _ in uses)
         return all(is_at_actor(access, actor) for _, actor, access in uses)
 
-    def _is_role(self, cell: StateCell) -> bool:
+    def _is_role(self, cell: AccessedCell) -> bool:
         writes = ((access, actor) for _, actor, access in self._uses[cell] if access.mode != "read")
         return can_be_role(self.cells[cell]) and all(is_at_actor(access, actor) for access, actor in writes)
 
-    def _find_dead_fields(self, private: Collection[StateCell]) -> Iterator[DeadField]:
+    def _find_dead_fields(self, private: Collection[AccessedCell]) -> Iterator[DeadField]:
         roles = [cell for cell in self.cells if self.owner_type(cell) is not None and self._is_role(cell)]
         steps = [
-            (ActorStep(action, actor, FixedValues(action)), {access.cell for access in accesses})
+            (ActorStep(action, actor, KnownValues(action)), {access.cell for access in accesses})
             for action, actor, accesses in zip(self.system.actions, self.actors, self.accesses, strict=True)
             if actor is not None
         ]

@@ -24,7 +24,7 @@ from quorate.codegen.units import load_site
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import locals_read
 from quorate.language.types import MapType, NodeType, Type
-from quorate.search.cover.accesses import StateCell, is_message_set
+from quorate.search.cover.accesses import AccessedCell, is_message_set
 from quorate.search.cover.engine import model_code as abi
 from quorate.search.symmetry.transposition_codegen import TranspositionEmitter
 
@@ -38,7 +38,7 @@ class StepShapes(NamedTuple):
     transpositions that generate the symmetry group.
     """
 
-    channels: dict[StateCell, Type]
+    channels: dict[AccessedCell, Type]
     actors: tuple[tuple[ir.Expr | None, int], ...]
     swaps: tuple[tuple[NodeType, int], ...]
 
@@ -69,7 +69,7 @@ def _channel_of(action: ir.ActionIR, shapes: StepShapes) -> int:
     """Return the number of the channel from which an action receives, or 0 if there is none."""
     if action.receives is None:
         return 0
-    cell = StateCell(action.receives, getattr(action.choices[0].domain, "option", None))
+    cell = AccessedCell(action.receives, getattr(action.choices[0].domain, "option", None))
     return list(shapes.channels).index(cell) + 1 if cell in shapes.channels else 0
 
 

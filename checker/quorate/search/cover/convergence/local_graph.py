@@ -16,7 +16,7 @@ from quorate.codegen.native.tables import (
     overlap,
 )
 from quorate.search.cover.engine.model_code import DISCARD, FIRST_SITE, TRUE
-from quorate.search.cover.engine.moves import LocalState, LocalStep, MoveFinder, StepEffect
+from quorate.search.cover.engine.moves import LocalState, LocalStep, MoveEffect, MoveFinder
 from quorate.search.cover.engine.parts import CoverState, StateParts
 
 NEVER, ALWAYS, FIRST_CONDITION = range(3)
@@ -55,7 +55,7 @@ class LocalEdge:
     """A step that changes the local state, discards a message, or is pruned. Any other step is a *send*."""
 
     step: LocalStep
-    effect: StepEffect
+    effect: MoveEffect
     target: LocalNode
 
 
@@ -65,7 +65,7 @@ class LocalRoot:
     messages: Words
 
 
-def is_send(actor: LocalState, effect: StepEffect) -> bool:
+def is_send(actor: LocalState, effect: MoveEffect) -> bool:
     return effect.view is actor.view and not effect.discards and not effect.fails
 
 
@@ -139,12 +139,12 @@ class LocalGraph:
                 if has_bit(new, step.message):
                     self._add_edge(node, LocalEdge(step, step.effect, self._bound(step, step.effect)))
 
-    def _target(self, source: LocalNode, effect: StepEffect) -> LocalNode:
+    def _target(self, source: LocalNode, effect: MoveEffect) -> LocalNode:
         for word in range(self.parts.code.words):
             self.key[word] = source.key[word] & ~effect.view.actor.view[word] | effect.view.bits[word]
         return self._node(self.key)
 
-    def _bound(self, step: LocalStep, effect: StepEffect) -> LocalNode:
+    def _bound(self, step: LocalStep, effect: MoveEffect) -> LocalNode:
         for bound in self.bounds:
             if bound.step.action == step.action and bound.effect.site == effect.site:
                 return bound.target

@@ -29,7 +29,7 @@ MAX_CLOSURE_VALUES = 1 << 17
 
 
 @dataclass
-class StepEffect:
+class MoveEffect:
     """What a step does apart from its tallies. `changes` has the numbers of the messages that it sends or discards."""
 
     view: KeyView
@@ -69,7 +69,7 @@ class LocalStep:
 
     message: int
     value: int
-    effect: StepEffect | None
+    effect: MoveEffect | None
     action: int
 
 
@@ -90,7 +90,7 @@ class LocalState:
 class ActorMove:
     """An effect, with the tally values that it can end in. `keeps_values` is true if those include the closure."""
 
-    effect: StepEffect
+    effect: MoveEffect
     tallies: TallySet
     keeps_values: bool
 
@@ -115,10 +115,10 @@ class MoveFinder:
     on_large_closure: Callable[[], None]
     local_states: list[LocalState] = field(default_factory=list)
     local_table: WordTable[LocalState] = field(default_factory=WordTable)
-    effect_table: WordTable[StepEffect] = field(default_factory=WordTable)
+    effect_table: WordTable[MoveEffect] = field(default_factory=WordTable)
     closure_table: WordTable[ActorClosure] = field(default_factory=WordTable)
     reached: list[int] = field(default_factory=list)
-    effects: list[StepEffect] = field(default_factory=list)
+    effects: list[MoveEffect] = field(default_factory=list)
     description: list[int] = field(default_factory=list)
     mark: int = 0
 
@@ -225,7 +225,7 @@ class MoveFinder:
         elif value != local.value:
             local.steps.append(LocalStep(message, value, None, record[ACTION]))
 
-    def _effect(self, view: KeyView, record: Words) -> StepEffect:
+    def _effect(self, view: KeyView, record: Words) -> MoveEffect:
         description = self.description
         description.clear()
         description.append(view.number)
@@ -242,7 +242,7 @@ class MoveFinder:
         if item.value is None:
             changes = words_from(item.key, header)
             fails = record[OUTCOME] == FAILED
-            item.value = StepEffect(view, fails, record[SITE], changes, len(description) - header, flags != 0)
+            item.value = MoveEffect(view, fails, record[SITE], changes, len(description) - header, flags != 0)
         return item.value
 
     def take(self, state: CoverState, move: ActorMove) -> None:
