@@ -71,6 +71,9 @@ class BuiltinWriter(Writer):
         if isinstance(kind, SetType) and self.hashable(kind.element):
             method = self.pick(["update", "intersection_update", "difference_update", "symmetric_difference_update"])
             return [f"{pad}{place}.{method}({self.iterable(kind, 1)})"]
+        if isinstance(kind, SeqType) and self.chance(30):
+            methods = ["reverse", "sort"] if isinstance(kind.element, IntType) else ["reverse"]
+            return [f"{pad}{place}.{self.pick(methods)}()"]
         if hasattr(kind, "key_type") and self.chance(30):
             return [
                 f"{pad}{place} = dict.fromkeys({self.domain_text(kind.key_type)}, {self.value(kind.value_type, 1)})"

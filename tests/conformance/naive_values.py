@@ -590,6 +590,12 @@ class Items(Compound, tuple):
         changed.remove(value)
         self.write(changed)
 
+    def sort(self):
+        self.write(sorted(self))
+
+    def reverse(self):
+        self.write(list(self)[::-1])
+
     def pop(self, index=-1):
         rest = list(self)
         taken = rest.pop(index)

@@ -41,7 +41,7 @@ PICTURES = {
     "how-to/model-transactions.md": "lost-update.svg",
 }
 """The file in docs/images that shows a page's first counterexample."""
-TIME = re.compile(r"(?<=[0-9], )<?[0-9.]+ m?s$", re.MULTILINE)
+TIME = re.compile(r"(?<=\w, )<?[0-9.]+ m?s$", re.MULTILINE)
 """The elapsed time at the end of a check's statistics line."""
 # Make Hypothesis fast and deterministic; its defaults draw more examples, at random.
 FEW_EXAMPLES = """
