@@ -9,6 +9,7 @@ import pytest
 from validating import skip_validation, validate_fully
 
 from quorate import (
+    Bool,
     Int,
     Map,
     Model,
@@ -272,6 +273,37 @@ class BeyondMachineIntegers(Successor):
 @pytest.mark.parametrize("name", ["quotient_is_small", "minimum_is_large", "loop_is_short"])
 def test_no_bound_follows_from_the_range_of_machine_integers(name):
     assert prove(BeyondMachineIntegers, properties=[name], for_any=["top"], workers=1).unbounded == ()
+
+
+class DistantRanges(Model):
+    """In Python, each of these is false at top = 4 * GIGA."""
+
+    top = Param(0)
+    flag = Bool(init=False)
+
+    @action
+    def flip(self):
+        self.flag = not self.flag
+
+    @invariant
+    def element_is_small(self):
+        first = self.top * GIGA
+        return all(value <= 4 for number in range(first, first + 1) for value in {number // HUGE})
+
+    @invariant
+    def element_is_large(self):
+        first = -self.top * GIGA
+        return all(value >= -4 for number in range(first, first + 1) for value in {number // HUGE})
+
+    @invariant
+    def even_element_is_small(self):
+        first = self.top * GIGA
+        return all(value <= 4 for number in range(first, first + 1, 2) for value in {number // HUGE})
+
+
+@pytest.mark.parametrize("name", ["element_is_small", "element_is_large", "even_element_is_small"])
+def test_a_loop_variable_can_exceed_the_range_of_machine_integers(name):
+    assert prove(DistantRanges, properties=[name], for_any=["top"], workers=1).unbounded == ()
 
 
 def test_the_length_of_an_unrolled_sequence_stays_fixed():
