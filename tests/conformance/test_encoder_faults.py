@@ -2,6 +2,7 @@
 
 import encoder_models
 import everyday_models
+import lemma_models
 import pytest
 from encoder_faults import CHECKPOINTS, FAULTS, FORMULAS
 from validating import validate_fully
@@ -17,7 +18,7 @@ pytestmark = pytest.mark.never_sampled
 
 PAIRS = [(name, model) for name, fault in FAULTS.items() for model in fault.models.split()]
 RETURNED_VALUE = "a loop forgets the value that it returns"
-SMALL_MODELS = vars(encoder_models) | vars(everyday_models)
+SMALL_MODELS = vars(encoder_models) | vars(everyday_models) | vars(lemma_models)
 # `test_everyday_code.py` validates its own models.
 OTHER_MODELS = sorted({model for name, model in PAIRS if name != RETURNED_VALUE} - vars(everyday_models).keys())
 
@@ -32,6 +33,8 @@ def validated(name, **effort):
     declared = dict.fromkeys([*model.model_properties(), *model.model_lemmas()])
     properties = [prop for prop in declared if prop.kind in ("invariant", "step_invariant")]
     free = [name for name, parameter in model.parameters().items() if parameter.choices is None]
+    if name == "Unrolled":
+        free.remove("length")
     solver = ParameterizedSolver(ModelBuild(model), properties, free)
     assert not any(solver.step_errors())
     return validate_fully(solver, model, range(len(properties)), **{"walks_everywhere": False, **effort})

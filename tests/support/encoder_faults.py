@@ -1,7 +1,7 @@
 """Faults to plant in the encoder for any size, each with the models on which validation must catch it.
 
 Every construct that the encoder handles needs a row here. A fault replaces a text that occurs once in its module. A
-model is one of `encoder_models` or `everyday_models`, or a shipped one.
+model is one of `encoder_models`, `everyday_models` or `lemma_models`, or a shipped one.
 """
 
 import functools
@@ -136,6 +136,35 @@ FORMULAS = [
         "return self._lift_branches(to_z3_bool(condition), {})",
         "return self._lift_branches(to_z3_bool(not_(condition)), {})",
         on="Reconfiguration",
+    ),
+    # Unrolling, distinctness and tuples
+    fault(
+        "an unrolled sequence loses its last item",
+        "comprehensions",
+        "for k in range(kind.max_len)}",
+        "for k in range(kind.max_len - 1)}",
+        on="Unrolled",
+    ),
+    fault(
+        "an unrolled filter keeps every item",
+        "comprehensions",
+        "sequences.int_add(result.length, ite(guard, 1, 0))",
+        "sequences.int_add(result.length, 1)",
+        on="Unrolled",
+    ),
+    fault(
+        "distinctness ignores a filter",
+        "cardinality",
+        "collide = and_(guard, other_guard, ",
+        "collide = and_(guard, ",
+        on="Distinct",
+    ),
+    fault(
+        "an IntEnum is ordered by declaration",
+        "lists",
+        "member.value, number)",
+        "kind.members[0].value + rank, number)",
+        on="Tuples",
     ),
     # Comprehensions
     fault(
@@ -429,6 +458,13 @@ AXIOMS = [
         "count.constant + threshold)",
         "count.constant + threshold + 1)",
         on="Halves",
+    ),
+    fault(
+        "two quorums share a node outside a set as large as their overlap",
+        "sum_abstraction",
+        "int_lt(count.constant, overlap)",
+        "int_lt(count.constant, overlap + 1)",
+        on="Byzantine",
     ),
     fault("a count is positive", "sum_abstraction", "add(n >= 0, n.decl())", "add(n > 0, n.decl())", on="Halves"),
     fault("a count misses a node", "sum_abstraction", "and_(total <= size,", "and_(total < size,", on="Halves"),
