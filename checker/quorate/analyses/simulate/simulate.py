@@ -22,10 +22,11 @@ from quorate.data.verdict import Inconclusive
 from quorate.host.interrupt import stop_signal
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
+from quorate.language.properties.base import Property
 from quorate.language.state import Transition
 from quorate.language.transform.generated_steps import with_lock_cycle_check
 from quorate.search.exploration import search_kernel
-from quorate.search.initial_states import enumerate_initial_states
+from quorate.search.initial_states import InitialStates, enumerate_initial_states
 from quorate.search.limits import Limits
 from quorate.search.options import SearchOptions
 from quorate.search.scenario_search import ScenarioRestriction
@@ -75,70 +76,67 @@ def simulate(
     steps deep. The other arguments are as in `check`.
     """
     build, started = as_build(model, cache_dir).with_selected_lemmas(properties), time.perf_counter()
-    model = build.model
-    if walks is None and max_time is None:
-        max_time = DEFAULT_SECONDS
-    limits = Limits(max_time=max_time)
-    chosen = select_properties(model, properties, temporal=False)
-    skipped = (
-        [prop for prop in model._meta.model_properties() if prop.is_temporal] if chosen and properties is None else []
-    )
-    scenario = None if along is None else ScenarioRestriction(model, along, at_end=chosen)
+    limits = Limits(max_time=DEFAULT_SECONDS if walks is None and max_time is None else max_time)
+    seed = random.randrange(SEED_RANGE) if seed is None else seed
+    chosen = select_properties(build.model, properties, temporal=False)
+    unchecked = _unchecked_properties(build.model) if chosen and properties is None else []
+    scenario = None if along is None else ScenarioRestriction(build.model, along, at_end=chosen)
     if scenario is not None:
         build, chosen = ModelBuild(scenario.model, cache_dir), (*scenario.end_checks, *scenario.goals)
-        model = build.model
+    model = build.model
     chosen = with_lock_cycle_check(model, chosen, deadlock=deadlock)
     with stop_signal(interrupted) as stop:
         kernel = search_kernel(build, chosen)
-        if kernel.fallback is not None:
-            threads = 1
-        has_temporal = any(prop.is_temporal for prop in model._meta.model_properties())
-        if has_temporal and walks is None and not (chosen or deadlock or kernel.fallback is not None):
+        if walks is None and not (chosen or deadlock) and kernel.fallback is None and _unchecked_properties(model):
             has_assertions = any(has_assert(action.body) for action in kernel.system.actions)
             # Nothing is left to check. A few walks still reveal the runtime errors of common steps.
             walks = None if has_assertions else WALKS_WITHOUT_PROPERTIES
-        compiled = time.perf_counter()
-        seed = random.randrange(SEED_RANGE) if seed is None else seed
+        compile_seconds = time.perf_counter() - started
         starts = enumerate_initial_states(model, kernel, limits, stop, _sample_initial_transitions(model, seed))
         search = RandomWalkSearch(
             kernel,
             starts.states,
             starts.dropped,
-            SearchOptions(limits, stop, deadlock=deadlock, threads=threads),
+            SearchOptions(limits, stop, deadlock=deadlock, threads=threads if kernel.fallback is None else 1),
             seed=seed,
             depth=depth if depth is not None else DEFAULT_DEPTH if scenario is None else SCENARIO_DEPTH,
             walks=walks,
             stages=[] if scenario is None else [number for number, prop in enumerate(chosen) if prop in scenario.goals],
             stage_actions=[] if scenario is None else [call.name for call in scenario.pattern.calls],
         )
-        search.shrink = partial(shrink_failure, model, kernel, chosen, deadlock=deadlock)
         if on_progress is not None:
             search.on_walks = on_progress
         with closing(search):
-            search.run()
-            stats = search.walk_statistics(time.perf_counter() - search.start_time)
-            stopped = search.aborted if starts.states else starts.stopped
-            if stopped is None and not search.is_fully_expanded:
-                stopped = Inconclusive(OnlySimulated(stats.count, stats.longest, is_interrupted=stop()))
-            builder = CheckResultBuilder(model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir)
-            builder.with_advice = not stop()
-            result = builder.build(
-                Seconds(0.0, 0.0, compiled - started + search.compile_seconds, stats.seconds), deadlock=deadlock
-            )
-            states = States(search.generated, 0, 0, stats.longest + 1, search.stats.terminal, result.states.cut)
-            seconds = replace(result.seconds, total=time.perf_counter() - started)
-            unchecked = [PropertyResult(p.name, p.kind, Inconclusive(NeedsExhaustiveSearch()), p.doc) for p in skipped]
-            result = replace(
-                result,
-                properties=PropertyResults([*result.properties, *unchecked]),
-                states=states,
-                seconds=seconds,
-                walks=stats,
-                unchanged=search.unchanged_variables(model),
-                growth=(),
-                levels=(),
-            )
-            return result if scenario is None else scenario.translate_result(result)
+            result = _walk(search, build, chosen, starts, compile_seconds)
+        seconds = replace(result.seconds, total=time.perf_counter() - started)
+        result = replace(result, properties=PropertyResults([*result.properties, *unchecked]), seconds=seconds)
+        return result if scenario is None else scenario.translate_result(result)
+
+
+def _walk(
+    search: RandomWalkSearch, build: ModelBuild, chosen: tuple[Property, ...], starts: InitialStates, compiling: float
+) -> CheckResult:
+    """Take the walks, shrink and replay a failure, and assemble the result. `compiling` is in seconds."""
+    kernel = search.kernel
+    search.shrink = partial(shrink_failure, build.model, kernel, chosen, deadlock=search.deadlock)
+    search.run()
+    stats = search.walk_statistics(time.perf_counter() - search.start_time)
+    stopped = search.aborted if starts.states else starts.stopped
+    if stopped is None and not search.is_fully_expanded:
+        stopped = Inconclusive(OnlySimulated(stats.count, stats.longest, is_interrupted=search.interrupted()))
+
+    builder = CheckResultBuilder(build.model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir)
+    builder.with_advice = not search.interrupted()
+    seconds = Seconds(0.0, 0.0, compiling + search.compile_seconds, stats.seconds)
+    result = builder.build(seconds, deadlock=search.deadlock)
+    states = States(search.generated, 0, 0, stats.longest + 1, search.stats.terminal, result.states.cut)
+    unchanged = search.unchanged_variables(build.model)
+    return replace(result, states=states, walks=stats, unchanged=unchanged, growth=(), levels=())
+
+
+def _unchecked_properties(model: Model) -> list[PropertyResult]:
+    temporal = (prop for prop in model._meta.model_properties() if prop.is_temporal)
+    return [PropertyResult(prop.name, prop.kind, Inconclusive(NeedsExhaustiveSearch()), prop.doc) for prop in temporal]
 
 
 def _sample_initial_transitions(model: Model, seed: int) -> Iterable[Transition] | None:
