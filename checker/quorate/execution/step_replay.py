@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import ast
 import functools
-import gc
-import io
-import sys
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import redirect_stdout
 from types import FrameType
 from typing import Any, NamedTuple
 
 from quorate.execution.state_accesses import Access, recording_accesses
+from quorate.host.step_polling import call_traced
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.source.locations import is_generated_path, is_library_path
@@ -87,22 +84,12 @@ class StepReplay:
                 yield self.accesses[start:end]
 
     def _run(self, body: Callable[..., None] | None) -> None:
-        previous = sys.gettrace()
-        # The callbacks and finalizers of a garbage collection would be recorded as statements of the step.
-        was_collecting = gc.isenabled()
-        gc.disable()
-        with redirect_stdout(io.StringIO()):
-            sys.settrace(self._on_call)
-            try:
-                self.model._interpreter.call(self.action, self.view, self.arguments, body)
-            except _ReplayStopped:
-                pass
-            except Exception as error:  # noqa: BLE001 - model code may raise anything
-                self.error = error
-            finally:
-                sys.settrace(previous)
-                if was_collecting:
-                    gc.enable()
+        try:
+            call_traced(self._on_call, self.model._interpreter.call, self.action, self.view, self.arguments, body)
+        except _ReplayStopped:
+            pass
+        except Exception as error:  # noqa: BLE001 - model code may raise anything
+            self.error = error
 
     def _on_call(self, frame: FrameType, event: str, argument: Any) -> Any:
         code = frame.f_code

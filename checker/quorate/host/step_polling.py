@@ -1,11 +1,15 @@
-"""The points at which a model's interpreted code can be stopped. Its loops and calls go through `tick`."""
+"""The polling and tracing of a model's interpreted code. Its loops and calls go through `tick`, which can stop it."""
 
 from __future__ import annotations
 
+import gc
+import io
 import itertools
+import sys
 from collections.abc import Callable
+from contextlib import redirect_stdout
 from contextvars import ContextVar
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from quorate.host.interrupt import abort_if_overdue
 
@@ -54,3 +58,19 @@ class StepBudget:
         STEP_POLL.reset(self._token)
         POLLS_IN_STEP.set(0)
         return isinstance(error, _StepOverrun)
+
+
+def call_traced(on_call: Callable[..., Any], function: Callable[..., T], *arguments: Any) -> T:
+    """Call `function` with `on_call` as the trace function, and discard what it prints."""
+    previous = sys.gettrace()
+    was_collecting = gc.isenabled()
+    with redirect_stdout(io.StringIO()):
+        try:
+            # The callbacks and finalizers of a garbage collection would be traced as the model's code.
+            gc.disable()
+            sys.settrace(on_call)
+            return function(*arguments)
+        finally:
+            sys.settrace(previous)
+            if was_collecting:
+                gc.enable()

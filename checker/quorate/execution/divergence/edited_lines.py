@@ -23,6 +23,7 @@ from quorate.data.divergence import EditedLine
 from quorate.data.errors import Span
 from quorate.execution.divergence.edited_constants import edited_constants
 from quorate.execution.divergence.edited_declarations import DeclarationPart, declaration_parts, edited_declarations
+from quorate.host.step_polling import call_traced
 from quorate.language.code_analysis.call_graph import tree_nodes
 from quorate.language.model import Model
 from quorate.language.source.locations import is_generated_path, is_quorate_source, name_span, node_span
@@ -236,12 +237,7 @@ def ran_lines(run: Callable[[], object]) -> list[tuple[CodeType, int]]:
             lines[frame.f_code, frame.f_lineno] = None
         return trace
 
-    previous = sys.gettrace()
-    sys.settrace(trace)
-    try:
-        run()
-    finally:
-        sys.settrace(previous)
+    call_traced(trace, run)
     return list(lines)
 
 

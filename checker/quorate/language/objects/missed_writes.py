@@ -6,7 +6,6 @@ Code that runs in CPython has no IR to analyze, but its author may rely on the c
 from __future__ import annotations
 
 import ast
-import sys
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
@@ -15,6 +14,7 @@ from types import FrameType
 from typing import Any, NamedTuple
 
 from quorate.data.errors import Span
+from quorate.host.step_polling import call_traced
 from quorate.language.objects.findings import DEEP_COPY, MissedWrite
 from quorate.language.objects.sharing import walk_objects
 from quorate.language.source.locations import is_library_path, node_span
@@ -124,14 +124,9 @@ def _trace(view: Any, run: Callable[[], Any]) -> list[_LineEvent]:
             frames.pop()
         return on_event
 
-    previous = sys.gettrace()
-    sys.settrace(on_event)
-    try:
-        # The outcome is known already.
-        with suppress(Exception):
-            run()
-    finally:
-        sys.settrace(previous)
+    # The outcome is known already.
+    with suppress(Exception):
+        call_traced(on_event, run)
     return events
 
 

@@ -7,7 +7,6 @@ although the protocol may be correct.
 from __future__ import annotations
 
 import ast
-import sys
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from types import CodeType, FrameType, FunctionType
@@ -18,6 +17,7 @@ from quorate.data.errors import Span
 from quorate.data.obligations import BypassedUpdate
 from quorate.data.trace import Trace
 from quorate.execution.state_estimation import find_step_between
+from quorate.host.step_polling import call_traced
 from quorate.language.code_analysis.call_graph import CallGraph, function_tree
 from quorate.language.code_analysis.members import method_function
 from quorate.language.history.effects import history_variables
@@ -116,12 +116,7 @@ class _WriteTracer:
     executed: dict[CodeType, dict[int, set[str]]] = field(default_factory=dict)
 
     def run(self, body: Any, arguments: Any) -> dict[CodeType, dict[int, set[str]]]:
-        previous = sys.gettrace()
-        sys.settrace(self._on_call)
-        try:
-            body(self.working, **arguments)
-        finally:
-            sys.settrace(previous)
+        call_traced(self._on_call, lambda: body(self.working, **arguments))
         return self.executed
 
     def _on_call(self, frame: FrameType, event: str, argument: object) -> Any:

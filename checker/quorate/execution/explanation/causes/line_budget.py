@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import functools
-import io
-import sys
 from collections.abc import Callable
-from contextlib import redirect_stdout
 from types import FrameType
 from typing import Any, TypeVar
 
+from quorate.host.step_polling import call_traced
 from quorate.language.source.locations import is_library_path
 
 T = TypeVar("T")
@@ -34,13 +32,7 @@ class LineBudget:
     def call(self, function: Callable[..., T], *arguments: Any) -> T:
         """Call a function, and discard what it prints. Raise LinesExhausted at either limit."""
         self._floor = max(0, self.remaining - self._per_call)
-        previous = sys.gettrace()
-        with redirect_stdout(io.StringIO()):
-            sys.settrace(self._on_call)
-            try:
-                return function(*arguments)
-            finally:
-                sys.settrace(previous)
+        return call_traced(self._on_call, function, *arguments)
 
     def _on_call(self, frame: FrameType, event: str, argument: Any) -> Any:
         return self._on_line if _is_counted(frame.f_code.co_filename) else None
