@@ -25,7 +25,7 @@ from quorate import (
     require,
     with_faults,
 )
-from quorate.analyses.corrections import correction_names
+from quorate.analyses.compatibility.corrections import correction_names
 from quorate.data.errors import LoadError
 from quorate.data.verdict import Proved, Violated
 

@@ -6,7 +6,7 @@ import random
 import pytest
 
 from quorate import check, prove
-from quorate.analyses.corrections import correction_names
+from quorate.analyses.compatibility.corrections import correction_names
 from quorate.data.errors import LoadError
 from quorate.language.types.scalars import IntType
 from quorate.language.types.sets import SetType

@@ -46,7 +46,7 @@ FLOORS = {
         "extensions",
     ],
     "quorate.analyses": [
-        *("corrections", "simulate", "diff", "reduce", "disk_search", "prove", "check", "hunt", "suite", "show"),
+        *("compatibility", "simulate", "diff", "reduce", "disk_search", "prove", "check", "hunt", "suite", "show"),
         "mutation",
     ],
     "quorate_reports": ["extension_table", "text", "diagrams, formats", "html, cli", "commands", "extensions"],
@@ -321,7 +321,7 @@ def layered_names(package: str) -> list[str]:
 
 def test_every_folder_is_assigned_a_layer(repository):
     for package in FLOORS:
-        assert subpackages(repository, package) == set(layered_names(package)) - {"extension_table", "corrections"}
+        assert subpackages(repository, package) == set(layered_names(package)) - {"extension_table"}
     extensions = subpackages(repository, "quorate.extensions") | subpackages(repository, "quorate_reports.extensions")
     assert extensions == set(EXTENSIONS)
 
@@ -340,13 +340,13 @@ def test_the_architecture_page_lists_the_enforced_order(repository):
 
 
 def test_analysis_and_command_folders_have_matching_names(repository):
-    """Only `explore` and `new` have no analysis of their own, and only `reduce` and `hunt` have no command."""
+    """Only `explore` and `new` have no analysis of their own, and only three shared packages have no command."""
     analyses, commands = (
         {path.name for path in (repository / root).iterdir() if (path / "__init__.py").is_file()}
         for root in ("checker/quorate/analyses", "reports/quorate_reports/commands")
     )
     assert commands - analyses == {"explore", "new"}
-    assert analyses - commands == {"reduce", "hunt"}
+    assert analyses - commands == {"compatibility", "reduce", "hunt"}
 
 
 def test_test_folders_mirror_source_folders(repository):

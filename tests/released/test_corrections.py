@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from quorate import with_faults
-from quorate.analyses import corrections
-from quorate.analyses.corrections import CORRECTIONS, Correction, correction_names
+from quorate.analyses.compatibility import corrections
+from quorate.analyses.compatibility.corrections import CORRECTIONS, Correction, correction_names
 from quorate.analyses.suite.baseline.lock_file import read_baseline
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model

@@ -1,7 +1,7 @@
 """The searches that each release stored for its shipped models still resume, unless a listed correction prevents it.
 
 `shipped_searches.py` records a release. A failure here means that a change to a model, a template, the fingerprints or
-the compiler makes users restart their searches. If that is intended, add a row to `quorate.analyses.corrections`, and
+the compiler makes users restart their searches. If that is intended, add a row to `compatibility/corrections.py`, and
 list the searches in `REFUSED`. Regression: adding `@milestone` to Raft and Paxos made their searches count as edited.
 """
 

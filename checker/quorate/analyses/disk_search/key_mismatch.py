@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.analyses.corrections import CORRECTIONS, describe_corrections, missing_corrections
+from quorate.analyses.compatibility.corrections import CORRECTIONS, describe_corrections, missing_corrections
 from quorate.data.errors import join_names
 
 MODEL_SECTIONS = ("variables", "actions", "constraints", "properties")

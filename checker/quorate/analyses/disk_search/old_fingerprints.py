@@ -12,7 +12,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import FunctionType
 from typing import Any
 
-from quorate.compiler.fingerprint import DependencyClosure, Fingerprinter
+from quorate.analyses.compatibility.explicit_copies import ResumeFingerprinter
+from quorate.compiler.fingerprint import DependencyClosure
 from quorate.compiler.source import SourceFunction
 from quorate.language.actions import Action
 from quorate.language.model import Model
@@ -29,7 +30,7 @@ _HOOKS = {
 parameters and body. Each body evaluates every parameter once, so inlining it does not change behavior."""
 
 
-class Format3Fingerprints(Fingerprinter):
+class Format3Fingerprints(ResumeFingerprinter):
     """Fingerprints that also cover the names in a function's decorators and annotations."""
 
     def _nodes(self, source: SourceFunction) -> Iterable[ast.AST]:
@@ -136,7 +137,7 @@ def _is_milestone(decorator: ast.expr) -> bool:
     return False
 
 
-OLD_FINGERPRINTS: dict[int, tuple[type[Fingerprinter], ...]] = {
+OLD_FINGERPRINTS: dict[int, tuple[type[ResumeFingerprinter], ...]] = {
     2: (Format2Fingerprints, Format2WithoutHooks),
     3: (Format3Fingerprints, Format3WithoutHooks, Format3WithoutMilestones, Format3WithoutMilestonesOrHooks),
 }

@@ -11,10 +11,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from quorate.analyses.corrections import correction_names
+from quorate.analyses.compatibility.corrections import correction_names
+from quorate.analyses.compatibility.explicit_copies import ResumeFingerprinter
 from quorate.codegen.packing.layout import state_layout
 from quorate.compiler import ir
-from quorate.compiler.fingerprint import Fingerprinter, canonical_type
+from quorate.compiler.fingerprint import canonical_type
 from quorate.language.capacity_bounds import capacity_bounds
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -25,7 +26,7 @@ def compute_resume_key(
     system: ir.System,
     chosen: Sequence[Property],
     options: dict[str, bool],
-    method: type[Fingerprinter] = Fingerprinter,
+    method: type[ResumeFingerprinter] = ResumeFingerprinter,
 ) -> dict[str, Any]:
     """Return the JSON resume key for a search of the `chosen` properties. A `Checkpoint` numbers actions and properties
     by their positions in this key."""

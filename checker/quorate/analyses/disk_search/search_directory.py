@@ -14,12 +14,12 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, Self, TypeAlias
 
-from quorate.analyses.corrections import CORRECTIONS
+from quorate.analyses.compatibility.corrections import CORRECTIONS
+from quorate.analyses.compatibility.explicit_copies import ResumeFingerprinter
 from quorate.analyses.disk_search.checkpoint import Checkpoint, CheckpointCodec
 from quorate.analyses.disk_search.key_mismatch import describe_mismatch
 from quorate.analyses.disk_search.lock import LOCK_FILE, DirectoryLock
 from quorate.analyses.disk_search.old_fingerprints import OLD_FINGERPRINTS
-from quorate.compiler.fingerprint import Fingerprinter
 from quorate.data.errors import QuorateError, UsageError
 from quorate.host.files import discard_file, replace_file, sync_to_disk
 
@@ -27,7 +27,7 @@ FORMAT_VERSION = 5
 """The current format. `format_1` (which stored no version number) and `old_fingerprints` read the older ones."""
 UNVALIDATED_FORMAT = 4
 """The format to which older searches are migrated. It differs from format 5 only in that it needs `revalidation`."""
-ResumeKeyFactory: TypeAlias = Callable[[type[Fingerprinter]], dict[str, Any]]
+ResumeKeyFactory: TypeAlias = Callable[[type[ResumeFingerprinter]], dict[str, Any]]
 METADATA_FILE, CHECKPOINT_FILE = "search.json", "levels.json"
 _DATA_FILE_PREFIXES = ("level-", "run-", "old-", "model-")
 """The name prefixes of the files that a search creates and may delete."""
@@ -42,7 +42,7 @@ class SearchDirectory:
         """Open or create the directory. `make_key` computes the resume key with a given fingerprint method. Raises
         UsageError if the directory is in use, or holds anything other than the same search to `resume`."""
         self.path, self.make_key, self.codec = path.resolve(), make_key, codec
-        self.resume_key = make_key(Fingerprinter)
+        self.resume_key = make_key(ResumeFingerprinter)
         try:
             if self.path.exists() and not self.path.is_dir():
                 raise UsageError(f"--store {path}: not a folder", hint="name a new folder")

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import quorate as api
-from quorate.analyses.corrections import correction_names
+from quorate.analyses.compatibility.corrections import correction_names
 from quorate.data.errors import Exit, LoadError, ParameterError
 from quorate.execution.trace_files.replay import replay_saved_trace
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import zip_longest
 
-from quorate.analyses.corrections import describe_corrections, missing_corrections
+from quorate.analyses.compatibility.corrections import describe_corrections, missing_corrections
 from quorate.analyses.suite.outcome import BaselineChanges, BaselineCounts, CheckOutcome
 from quorate.data.nouns import pluralize
 from quorate.language.transform.generated_steps import is_possible_step, removed_step_label

@@ -16,11 +16,11 @@ from collections.abc import Callable, Mapping
 from types import FunctionType
 from typing import Any
 
+from quorate.analyses.compatibility.explicit_copies import without_explicit_copies
 from quorate.compiler.source import COMPREHENSIONS, SourceFunction, assigned_names
 from quorate.language.actions import ActionDeclaration
 from quorate.language.code_analysis.call_graph import CallGraph, function_tree, is_library_function, tree_nodes
 from quorate.language.code_analysis.members import method_function
-from quorate.language.runtime.explicit_copies import without_explicit_copies
 from quorate.language.source.scopes import closure_values
 from quorate.language.source.writes import own_write
 

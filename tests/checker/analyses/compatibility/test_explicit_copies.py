@@ -1,7 +1,8 @@
-"""Fingerprints omit the explicit copies of the shipped models, but nothing that changes a model's meaning."""
+"""Resume keys omit the explicit copies of the shipped models, but nothing that changes a model's meaning."""
 
 import pytest
 
+from quorate.analyses.compatibility.explicit_copies import ResumeFingerprinter
 from quorate.compiler.fingerprint import Fingerprinter
 from quorate.language.loading.finder import find_model
 
@@ -23,18 +24,19 @@ class M(Model):
 
 
 @pytest.mark.parametrize(
-    ("entry", "use", "is_same"),
+    ("method", "entry", "use", "is_same"),
     [
-        ("Set(N)", "require(len(acks) > term)", True),
-        ("Seq(N, 2)", "require(len(acks) > term)", False),
-        ("Set(N)", "acks.add(term)", False),
+        (ResumeFingerprinter, "Set(N)", "require(len(acks) > term)", True),
+        (ResumeFingerprinter, "Seq(N, 2)", "require(len(acks) > term)", False),
+        (ResumeFingerprinter, "Set(N)", "acks.add(term)", False),
+        (Fingerprinter, "Set(N)", "require(len(acks) > term)", False),
     ],
 )
-def test_a_call_is_omitted_only_if_it_is_a_mere_copy(tmp_path, entry, use, is_same):
+def test_a_call_is_omitted_only_if_it_is_a_mere_copy(tmp_path, method, entry, use, is_same):
     def fingerprint(name, value):
         (tmp_path / name).write_text(MODEL.format(entry=entry, value=value, use=use))
         model = find_model(str(tmp_path / name))()
-        return Fingerprinter(model).fingerprint(model._meta.actions[0].body)
+        return method(model).fingerprint(model._meta.actions[0].body)
 
     explicit = fingerprint("explicit.py", "set(self.read_acks[i])")
     assert (explicit == fingerprint("implicit.py", "self.read_acks[i]")) == is_same

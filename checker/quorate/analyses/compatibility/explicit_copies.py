@@ -1,7 +1,7 @@
-"""The explicit copies in the shipped models, which fingerprints omit.
+"""The explicit copies in the shipped models, which stored fingerprints omit.
 
 Releases up to 1.3.0 shipped these statements without the copy, and compiled code made it anyway. Omitting it keeps the
-stored searches and baselines of those releases valid.
+stored searches and baselines of those releases valid. Quote no further model source here.
 """
 
 from __future__ import annotations
@@ -9,9 +9,12 @@ from __future__ import annotations
 import ast
 import copy
 from collections.abc import Container
+from dataclasses import replace
 from types import FunctionType
 from typing import Any
 
+from quorate.compiler.fingerprint import Fingerprinter
+from quorate.compiler.source import SourceFunction
 from quorate.language.collections import Map, Set
 from quorate.language.runtime.references import name_bindings, source_name, written_objects
 
@@ -30,6 +33,15 @@ IMPLICIT_FORMS = {
     },
 }
 """For the name of a method, its statements with a copy, and each of them without the copy."""
+
+
+class ResumeFingerprinter(Fingerprinter):
+    """The fingerprinter of stored searches, whose keys outlive a release."""
+
+    def _source(self, function: FunctionType) -> SourceFunction:
+        source = super()._source(function)
+        tree = without_explicit_copies(function, source.tree, type(self.model))
+        return source if tree is source.tree else replace(source, tree=tree)
 
 
 def without_explicit_copies(function: FunctionType, tree: ast.FunctionDef, model_class: Any) -> ast.FunctionDef:
