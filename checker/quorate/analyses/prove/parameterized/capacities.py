@@ -122,7 +122,9 @@ def _exceeds_in_write(
         if grows_with_late(root, theory.params.resolver.free):
             # `late_capacity.py` checks this capacity.
             return False
-        return not_(growth.has_room) if isinstance(write, ir.Update) else True
+        if not isinstance(write, ir.Update):
+            return True
+        return root.capacity is not None and not_(growth.has_room)
     declared = _declaration_at(theory, root, write.target.path)
     if declared is None:
         return True
