@@ -31,5 +31,7 @@ def needs_exact_search(options: CheckOptions) -> bool:
 
 def _is_shipped_at_defaults(model: Model) -> bool:
     defaults = {name: constant_to_data(param.default) for name, param in model._meta.parameters().items()}
-    is_shipped = type(model).__module__.partition(".")[0] == "quorate_models"
+    module = type(model).__module__
+    # The exact search of `raft-paper` does not end, so no program depends on its counts.
+    is_shipped = module.startswith("quorate_models.") and not module.startswith("quorate_models.raft_paper")
     return is_shipped and dict(model._meta.parameter_values) == defaults
