@@ -25,10 +25,10 @@ jobs:
           - full-copies
           - full-edits
           - full-raft-full
-          - full-features
-          - full-changes
-          - full-departures
-          - full-no-op
+          - full-raft-full-features
+          - full-raft-full-changes
+          - full-raft-full-departures
+          - full-raft-full-no-op
           - full-receipts
           - full-planted
           - full-released
