@@ -38,7 +38,7 @@ LONG_CASES := report
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
 
-.PHONY: help demo test test-slow test-both test-full test-random test-newest test-lowest test-browser long-cases coverage lock lint style types docs site playground gallery baselines benchmark wheel clean
+.PHONY: help demo test test-slow test-both test-full test-random test-newest test-lowest test-browser release-check long-cases coverage lock lint style types docs site playground gallery baselines benchmark wheel clean
 .NOTPARALLEL:
 
 help:
@@ -52,6 +52,7 @@ help:
 	@echo "make test-newest both tiers, with the newest release of every dependency"
 	@echo "make test-lowest the tests that exercise dependencies, with the lowest releases that pyproject.toml allows"
 	@echo "make test-browser test the WebAssembly engine and the playground"
+	@echo "make release-check all stages of CI, Wine and every shard; resumes, and STAGES='wine full-planted' runs a part"
 	@echo "make long-cases  time the first tier, and move its long cases to the second"
 	@echo "make coverage    both tiers, with a line coverage report, also as HTML in build/coverage"
 	@echo "make lock        update the pinned versions in $(LOCK)"
@@ -115,24 +116,28 @@ RAFT_FULL_TESTS   := $(shard.raft-full) $(shard.raft-full-features) $(CHANGE_TES
 shard.models      := tests/models $(addprefix --ignore=,$(shard.proofs) $(shard.solvers) $(SUITE_TESTS) $(shard.edits) $(RAFT_FULL_TESTS) $(shard.receipts))
 shard.planted     := tests/planted
 shard.released    := tests/released
-shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted released)
-FULL_TIER := $(PYTEST) --timeout=1500
-# A shard has every `sampled` case, so that it does not depend on the sample offset.
-FULL_MARKERS := full or sampled
+# `test-browser` runs the `full` tests of this file, which need the built playground.
+PLAYGROUND_TESTS  := tests/reports/extensions/playground/test_playground.py
+shard.others      := tests $(addprefix --ignore=tests/,checker conformance models planted released) --ignore=$(PLAYGROUND_TESTS)
+# At the offset `none`, every sampled case is `full`.
+FULL_TIER := QUORATE_TEST_OFFSET=none $(PYTEST) --timeout=1500
 
 test-full: $(DEV)
 ifdef TESTS
 	$(if $(SHARD),$(error Give either TESTS or SHARD))
 	@$(FULL_TIER) -m "full or not full" $(TESTS)
 else ifdef SHARD
-	@$(FULL_TIER) -m "$(FULL_MARKERS)" $(or $(shard.$(SHARD)),$(error There is no shard $(SHARD). Choose from: $(SHARDS)))
+	@$(FULL_TIER) -m full $(or $(shard.$(SHARD)),$(error There is no shard $(SHARD). Choose from: $(SHARDS)))
 else
 	@failed=; for shard in $(SHARDS); do $(MAKE) test-full SHARD=$$shard || failed="$$failed $$shard"; done; \
 		test -z "$$failed" || { echo "Failed shards:$$failed" >&2; exit 1; }
 endif
 
+release-check:
+	@.ci/run --release $(STAGES) $(SHARD:%=full-%)
+
 test-random: $(DEV)
-	@QUORATE_TEST_RANDOM=1 $(PYTEST) -m "hypothesis or $(FULL_MARKERS)" --hypothesis-profile=random \
+	@QUORATE_TEST_RANDOM=1 QUORATE_TEST_OFFSET=none $(PYTEST) -m "hypothesis or full" --hypothesis-profile=random \
 		$(or $(TESTS),$(addprefix tests/,checker conformance models reports robustness))
 
 test-browser: $(DEV) playground
@@ -141,7 +146,7 @@ test-browser: $(DEV) playground
 		$(addprefix tests/conformance/test_,operators.py orbits.py programs.py wide_elements.py) \
 		"tests/conformance/test_interpreted_parts.py::test_interpreted_parts_give_the_native_result[half-paxos]" \
 		tests/conformance/test_liveness.py::test_random_graphs_have_the_verdicts_of_the_naive_evaluator
-	@$(PYTEST) -m full tests/reports/extensions/playground/test_playground.py
+	@$(PYTEST) -m full $(PLAYGROUND_TESTS)
 
 # Verify the lower bounds in pyproject.toml. These tests use z3, LLVM, NumPy, SciPy and Hypothesis.
 test-lowest:

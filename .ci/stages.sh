@@ -172,9 +172,11 @@ stage_workflows() {
     actionlint
 }
 
-stage_wine() { .ci/wine; }
+# Wine's setup may need apt, which the early installations of other stages may still hold.
+stage_wine() { locked apt .ci/wine; }
 
 stage_full() {
+    need_venv
     prepare_test
     [[ $1 != others ]] || prepare_etcd
     make test-full SHARD="$1"

@@ -118,7 +118,6 @@ def answers(model, sizes, rlimit=2_000_000):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled
 @pytest.mark.parametrize("name", [*TWINS_OF_AXIOMS, "paxos"])
 def test_each_axiom_follows_from_the_meaning_of_its_symbols(name):
     results = list(answers(twins(5).get(name) or find_model(name), range(1, 6)))

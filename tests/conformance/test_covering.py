@@ -13,11 +13,7 @@ REGRESSIONS = (24, 27)
 """Seeds whose counterexamples have a tally value that the search met only in a symmetric form."""
 SEEDS = [
     *(pytest.param(seed, marks=[pytest.mark.slow, pytest.mark.never_sampled]) for seed in REGRESSIONS),
-    *(
-        pytest.param(seed, marks=[pytest.mark.slow, pytest.mark.sampled])
-        for seed in range(60)
-        if seed not in REGRESSIONS
-    ),
+    *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(60) if seed not in REGRESSIONS),
     *(pytest.param(seed, marks=pytest.mark.full) for seed in scaled_range(60, 2460)),
 ]
 

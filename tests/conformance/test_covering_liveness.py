@@ -91,7 +91,7 @@ def summary(item):
 @pytest.mark.parametrize(
     "seed",
     [
-        *(pytest.param(seed, marks=pytest.mark.sampled) for seed in range(36)),
+        *range(36),
         *(pytest.param(seed, marks=pytest.mark.full) for seed in scaled_range(36, 1236)),
     ],
 )

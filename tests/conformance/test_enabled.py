@@ -78,8 +78,9 @@ def compared(seeds, most, programs, probe, folder, solved=None):
 
 
 @pytest.mark.slow
-def test_enabled_matches_the_steps_of_random_models(programs, probe, folder, solved):
-    compared((8, 22, 34, 53, 64, 66), 15, programs, probe, folder, solved)
+@pytest.mark.parametrize("seeds", [(8, 22), (34, 53, 64, 66)])
+def test_enabled_matches_the_steps_of_random_models(seeds, programs, probe, folder, solved):
+    compared(seeds, 15, programs, probe, folder, solved)
 
 
 @pytest.mark.full

@@ -262,7 +262,6 @@ def compare_with_oracle(folder, features):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("pair", PAIRS, ids="-".join)
-@pytest.mark.sampled
 def test_a_pair_of_features_agrees_with_the_oracle(tmp_path, pair):
     compare_with_oracle(tmp_path, pair)
 

@@ -233,7 +233,6 @@ def test_the_seeds_cover_each_outcome_of_each_claim():
 
 
 @pytest.mark.slow
-@pytest.mark.sampled
 @pytest.mark.parametrize("seed", SEEDS)
 def test_random_models_match_the_brute_force(seed, tmp_path, monkeypatch):
     compare(seed, tmp_path, monkeypatch)

@@ -141,7 +141,6 @@ pytestmark = pytest.mark.parametrize("seed", SEEDS)
     ],
     ids=str,
 )
-@pytest.mark.sampled
 def test_another_spelling_has_the_same_verdicts(violated, seed, change):
     assert violated(seed, **change) == violated(seed)
 
@@ -156,7 +155,6 @@ def test_an_empty_sibling_changes_no_verdict_or_is_refused(violated, seed, bases
 
 
 @pytest.mark.parametrize("extra", ['strong("work")', 'weak("rest", "third")', 'strong("third", per="k")'])
-@pytest.mark.sampled
 def test_more_fairness_creates_no_violation(violated, seed, extra):
     assert violated(seed, extra_fairness=extra) <= violated(seed)
 

@@ -201,8 +201,15 @@ def compared(seed, cases, cache):
 
 
 @pytest.mark.slow
-def test_random_formulas_agree_with_brute_force(cache):
-    assert compared(1, 40, cache) >= {Holds, Violated, HoldsWithinBounds, Inconclusive}
+@pytest.mark.parametrize(
+    ("count", "verdicts"),
+    [
+        pytest.param(8, {Holds, Violated}, marks=pytest.mark.never_sampled),
+        (40, {Holds, Violated, HoldsWithinBounds, Inconclusive}),
+    ],
+)
+def test_random_formulas_agree_with_brute_force(count, verdicts, cache):
+    assert compared(1, count, cache) >= verdicts
 
 
 @pytest.mark.full

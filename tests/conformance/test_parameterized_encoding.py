@@ -62,7 +62,6 @@ def assert_fully_validated(model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [*MODELS, *(pytest.param(name, marks=pytest.mark.full) for name in LARGER)])
-@pytest.mark.sampled
 def test_encoding_matches_python_on_bundled_models(name):
     assert_fully_validated(find_model(name)())
 

@@ -183,7 +183,6 @@ def forget_permutations(monkeypatch):
     "seed",
     [pytest.param(seed, marks=pytest.mark.slow if seed < 3 else pytest.mark.full) for seed in range(scaled(200))],
 )
-@pytest.mark.sampled
 def test_quotient_agrees_with_the_full_graph(seed):
     model = random_model(seed)
     compare(model)

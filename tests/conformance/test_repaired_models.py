@@ -17,7 +17,6 @@ def explored(naive, text, name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["queue", "lock", "cache", "messages", "worker"])
-@pytest.mark.sampled
 def test_repaired_model_satisfies_every_property(name, naive, folder, repository):
     path = folder / f"{name}.py"
     path.write_text((repository / "reports" / "quorate_reports" / "cli" / "starters" / f"{name}.py").read_text())

@@ -253,7 +253,6 @@ def labelled_steps(model, state):
 @pytest.mark.slow
 @pytest.mark.parametrize("spelling", SPELLINGS)
 @pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.sampled
 def test_faults_timers_processes_and_templates_agree_with_the_oracle(tmp_path, seed, spelling):
     spec, draw = random_spec(seed), random.Random(seed)
     model, oracle = build(tmp_path, spec, spelling, crash=2, partition=1), Oracle(spec, crashes=2, partitions=1)

@@ -11,7 +11,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from sample_offset import INTERVAL, choose_offset
+from sample_offset import INTERVAL, choose_offset, selected_groups
 
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import Exit
@@ -74,8 +74,7 @@ OPTION_ERRORS = {
 
 def rotated(models, number):
     """Return a case for each model, of which CI runs the one that `number` and the sample offset select."""
-    offsets = range(INTERVAL) if OFFSET == "all" else [int(OFFSET)]
-    chosen = {(INTERVAL * number + offset) % len(models) for offset in offsets}
+    chosen = {(INTERVAL * number + group) % len(models) for group in selected_groups(OFFSET)}
     return [(model, pytest.mark.slow if index in chosen else pytest.mark.full) for index, model in enumerate(models)]
 
 

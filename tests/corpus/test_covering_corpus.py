@@ -15,8 +15,8 @@ MAX_STATES = 300_000
 MAX_MEMORY = 2 * 2**30
 
 
-def sampled(*values):
-    return pytest.param(*values, marks=[pytest.mark.slow, pytest.mark.sampled])
+def slow(*values):
+    return pytest.param(*values, marks=pytest.mark.slow)
 
 
 def full(*values):
@@ -40,7 +40,7 @@ def edited_model(spec, edits, folder):
 @pytest.mark.parametrize(
     "name",
     [
-        *map(sampled, ["raft_election", "raft_replication", "paxos_single", "multi_paxos"]),
+        *map(slow, ["raft_election", "raft_replication", "paxos_single", "multi_paxos"]),
         *map(full, ["unstreamed_paxos", "abd", "heartbeat_conflict"]),
     ],
 )
@@ -56,16 +56,16 @@ def test_cover_verifies_the_fixed_election():
 @pytest.mark.parametrize(
     ("spec", "edits", "reference"),
     [
-        pytest.param(FIGURE_2, {}, 702, marks=pytest.mark.slow),
-        sampled(FIGURE_2, resized(3, 2, 2), 14_331),
+        pytest.param(FIGURE_2, {}, 702, marks=[pytest.mark.slow, pytest.mark.never_sampled]),
+        slow(FIGURE_2, resized(3, 2, 2), 14_331),
         full(FIGURE_2, resized(3, 4, 1), 123_336),
         full(FIGURE_2, resized(5, 2, 1), 166_652),
         full("full/raft_replication.py", {}, 54_150),
-        sampled("full/raft_replication.py", {", capacity=96": ""}, 12_538),
-        sampled("full/raft_faults.py:Crash", {}, 5_454),
-        sampled("full/paxos_single.py", {}, 13_335),
+        slow("full/raft_replication.py", {", capacity=96": ""}, 12_538),
+        slow("full/raft_faults.py:Crash", {}, 5_454),
+        slow("full/paxos_single.py", {}, 13_335),
         full("full/multi_paxos.py", {}, 85_926),
-        sampled("repaired/c05_bracha.py", {}, 139),
+        slow("repaired/c05_bracha.py", {}, 139),
     ],
 )
 def test_cover_verifies_the_fix_in_few_states(spec, edits, reference, tmp_path):
@@ -137,8 +137,8 @@ def test_a_corpus_model_gets_the_exact_verdict(name, fixed):
     [
         full("missed_prepare", False, Exit.LIVENESS),
         full("missed_prepare", True, Exit.HOLDS),
-        sampled("priority_veto", False, Exit.LIVENESS),
-        sampled("priority_veto", True, Exit.INCONCLUSIVE),
+        slow("priority_veto", False, Exit.LIVENESS),
+        slow("priority_veto", True, Exit.INCONCLUSIVE),
     ],
 )
 def test_cover_decides_liveness_unless_a_fair_step_is_pruned(name, fixed, code):

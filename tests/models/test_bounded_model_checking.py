@@ -23,7 +23,6 @@ if IS_OPEN_ENDED:
 @pytest.mark.slow_after_first
 @pytest.mark.never_demoted
 @pytest.mark.parametrize("name", [*FAST, *(pytest.param(name, marks=pytest.mark.full) for name in SLOW)])
-@pytest.mark.sampled
 def test_bmc_counterexample_is_as_short_as_bfs(name):
     model = find_model(name)
     property_name = model.expected.property

@@ -21,7 +21,6 @@ def test_every_pinned_verdict_cites_a_source(pinned):
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.sampled
 def test_brute_force_matches_pinned_verdict(expected_of_plain_search, model_of, brute_force, violated_by_runs):
     expected = expected_of_plain_search
     model = model_of(expected["model"])(**expected["parameters"])
@@ -40,7 +39,6 @@ def test_brute_force_matches_pinned_verdict(expected_of_plain_search, model_of, 
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.sampled
 def test_checker_confirms_pinned_verdicts_and_variant_claims(said, model_of, cache, repository):
     model = model_of(said.name)
     result = check(model(**said.parameters), cache_dir=cache)

@@ -45,7 +45,6 @@ print(json.dumps([free, result.verdict.name, result.unbounded, result.tried, len
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
-@pytest.mark.sampled
 def test_inferred_lemmas_prove_protocol_for_all_sizes(name, repository):
     model = str(next(repository.glob(f"benchmarks/*/{name}.py"), name))
     output = subprocess.check_output([sys.executable, "-c", INFER, model], text=True)

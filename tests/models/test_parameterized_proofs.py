@@ -70,7 +70,6 @@ def chance():
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(("name", "properties"), PROVED)
-@pytest.mark.sampled
 def test_proved_properties_also_hold_in_the_smallest_instances(name, properties, seed, chance):
     model = find_model(name)
     chance(seed)

@@ -25,7 +25,6 @@ def first_steps(model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("written", [format_call, format_short_call])
-@pytest.mark.sampled
 def test_printed_step_round_trips(written):
     count = 0
     for name, model in load_installed_models():

@@ -49,7 +49,6 @@ LIMITS = [
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "limit"), LIMITS)
-@pytest.mark.sampled
 def test_declared_limitation_violates_its_property(name, limit, cache):
     model = find_model(name)(**limit.found_at)
     check(model, properties=[limit.property], cache_dir=cache).assert_violates(limit.property)

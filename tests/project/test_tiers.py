@@ -8,14 +8,14 @@ import sys
 from collections import Counter
 
 import pytest
-from long_cases import RECORD, read_long_cases, write_long_cases
+from long_cases import read_long_cases, write_long_cases
 from sample_offset import VARIABLE, choose_offset
 from tiers import SAMPLED_TESTS, read_sampled_tests
 
 EXAMPLES = """
 import pytest
 
-pytestmark = [pytest.mark.slow, pytest.mark.sampled]
+pytestmark = pytest.mark.slow
 
 @pytest.mark.parametrize("n", range(12))
 def test_many(n): pass
@@ -45,13 +45,21 @@ def shared(): clock.append(5)
 
 def test_quick(shared): pass
 
-@pytest.mark.sampled
 @pytest.mark.parametrize("name", ["a b"])
 def test_long(name): clock.append(5)
 
 @pytest.mark.never_demoted
 def test_kept(): clock.append(5)
 """
+COMPARISON = """
+@pytest.mark.slow
+@pytest.mark.parametrize("n", [*range({count}), pytest.param("long", marks=pytest.mark.full)])
+def test_of_{count}(n): pass
+"""
+ORACLE_IN_NAME = re.compile(
+    r"oracle|brute_force|cpython|_tlc|_agrees?_|random_models|cvc5_confirms|replays_on_(postgres|mariadb)"
+    r"|_match(es)?_(the_)?(python|native|reference|exact|enumeration)"
+)
 OFFSETS = [*"012345"]
 MANY = {f"test_many[{n}]" for n in range(12)}
 SAMPLED = {*MANY, "test_single", "test_partly_protected[1]"}
@@ -63,6 +71,9 @@ def run_pytest(repository, tmp_path):
     """A function that runs pytest with this project's plugins in `tmp_path`, and returns the process and the cases
     that passed."""
     (tmp_path / "test_examples.py").write_text(EXAMPLES)
+    (tmp_path / SAMPLED_TESTS).parent.mkdir(parents=True)
+    functions = re.findall(r"def (\w+)", EXAMPLES)
+    (tmp_path / SAMPLED_TESTS).write_text("".join(f"test_examples.py::{name}\n" for name in functions))
 
     def run(offset, *arguments):
         settings = ["-c", repository / "pyproject.toml", "--rootdir", tmp_path, "-o", "testpaths=."]
@@ -79,21 +90,20 @@ def run_pytest(repository, tmp_path):
     return run
 
 
+def recipe_of(repository, *arguments):
+    """Return the words of the commands that a target of the Makefile runs."""
+    command = ["make", "--dry-run", "--assume-old=.venv/.installed-dev", *arguments, "VENV=.venv", "TESTS="]
+    return shlex.split(subprocess.run(command, cwd=repository, capture_output=True, text=True, check=True).stdout)
+
+
 def markers_of(repository, *arguments):
     """Return the marker expression that a target of the Makefile passes to pytest."""
-    command = ["make", "--dry-run", "--assume-old=.venv/.installed-dev", *arguments, "VENV=.venv", "TESTS="]
-    words = shlex.split(subprocess.run(command, cwd=repository, capture_output=True, text=True, check=True).stdout)
+    words = recipe_of(repository, *arguments)
     return words[words.index("-m", words.index("pytest")) + 1]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("is_listed", [False, True])
-def test_each_sampled_case_runs_at_one_offset_and_a_protected_case_at_all(is_listed, run_pytest, repository, tmp_path):
-    if is_listed:
-        (tmp_path / "test_examples.py").write_text(EXAMPLES.replace(", pytest.mark.sampled", ""))
-        (tmp_path / SAMPLED_TESTS).parent.mkdir(parents=True)
-        functions = re.findall(r"def (\w+)", EXAMPLES)
-        (tmp_path / SAMPLED_TESTS).write_text("".join(f"test_examples.py::{name}\n" for name in functions))
+def test_each_sampled_case_runs_at_one_offset_and_a_protected_case_at_all(run_pytest, repository):
     runs = [run_pytest(offset, "-m", markers_of(repository, "test-slow"))[1] for offset in OFFSETS]
     counts = Counter(case for passed in runs for case in passed)
     assert counts == dict.fromkeys(SAMPLED, 1) | dict.fromkeys(PROTECTED, len(OFFSETS))
@@ -101,10 +111,32 @@ def test_each_sampled_case_runs_at_one_offset_and_a_protected_case_at_all(is_lis
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("offset", [*OFFSETS, "all"])
-def test_a_shard_has_every_sampled_case_at_every_offset(offset, run_pytest, repository):
-    _, passed = run_pytest(offset, "-m", markers_of(repository, "test-full", "SHARD=others"))
-    assert passed >= SAMPLED | {"test_long"}
+def test_every_offset_has_a_case_of_each_comparison_with_an_oracle(run_pytest, tmp_path):
+    counts = range(1, 8)
+    comparisons = "".join(COMPARISON.format(count=count) for count in counts)
+    (tmp_path / "test_examples.py").write_text(f"import pytest\n{comparisons}")
+    (tmp_path / SAMPLED_TESTS).write_text("".join(f"test_examples.py::test_of_{count} oracle\n" for count in counts))
+    runs = [run_pytest(offset)[1] for offset in OFFSETS]
+    for passed in runs:
+        assert {case.partition("[")[0] for case in passed} == {f"test_of_{count}" for count in counts}
+        assert len(passed) <= len(counts) + 1
+    assert set().union(*runs) == {f"test_of_{count}[{n}]" for count in counts for n in range(count)}
+
+
+def test_a_sampled_test_that_names_an_oracle_is_listed_as_a_comparison(repository):
+    has_oracle = read_sampled_tests(repository)
+    comparisons = list(filter(ORACLE_IN_NAME.search, has_oracle))
+    assert comparisons
+    assert [function for function in comparisons if not has_oracle[function]] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("path", [".", "test_examples.py"])
+def test_the_stages_and_the_shards_of_a_release_run_each_case_once(path, run_pytest, repository):
+    shard = ["test-full", "SHARD=others"]
+    assert f"{VARIABLE}=none" in recipe_of(repository, *shard)
+    assert run_pytest("none", path, "-m", markers_of(repository, *shard))[1] == SAMPLED | {"test_long"}
+    assert run_pytest("none", path, "-m", markers_of(repository, "test-slow"))[1] == PROTECTED
 
 
 @pytest.mark.slow
@@ -137,7 +169,6 @@ def test_an_invalid_offset_is_a_usage_error(run_pytest):
 @pytest.mark.parametrize("workers", ["0", "2"])
 def test_a_long_case_is_reported_and_recorded(workers, run_pytest, tmp_path):
     (tmp_path / "test_examples.py").write_text(TIMED_EXAMPLES)
-    (tmp_path / RECORD).parent.mkdir(parents=True)
     ended, _ = run_pytest("0", "-p", "xdist.plugin", "-n", workers, "--long-cases=report")
     assert ended.returncode == 0
     assert re.findall(r"5\.0 s +(.+)", ended.stdout) == ["test_examples.py::test_long[a b]"]
@@ -149,7 +180,6 @@ def test_a_long_case_is_reported_and_recorded(workers, run_pytest, tmp_path):
 @pytest.mark.slow
 def test_a_recorded_case_is_in_the_second_tier_at_every_offset(run_pytest, repository, tmp_path):
     (tmp_path / "test_examples.py").write_text(TIMED_EXAMPLES)
-    (tmp_path / RECORD).parent.mkdir(parents=True)
     write_long_cases(tmp_path, {f"test_examples.py::{name}": 5 for name in ("test_long[a b]", "test_kept", "gone")})
     assert run_pytest("0", "-m", markers_of(repository, "test"))[1] == {"test_quick", "test_kept"}
     for offset in OFFSETS:

@@ -68,7 +68,6 @@ def shop(tmp_path, monkeypatch):
         ["pytest", "-q", "-p", "no:cacheprovider"],
     ],
 )
-@pytest.mark.sampled
 def test_every_command_loads_latin1_model_with_shadowed_modules(shop, words):
     tool = Path(sys.executable).with_name("quorate")
     command = [sys.executable, "-P", "-m", *words] if words[0] == "pytest" else [tool, *words]

@@ -139,7 +139,6 @@ def without_times(data):
     ],
     ids=["prove", "found lemmas", "bmc", "check", "mutate"],
 )
-@pytest.mark.sampled
 def test_command_output_is_same_under_fork_and_spawn(text, command, expected, both, quorate):
     Path("mutex.py").write_text(text)
 

@@ -1,4 +1,4 @@
-"""The offset that selects a sixth of the `sampled` cases. As a script, it prints the offset for `.ci/run`."""
+"""The offset that selects a sixth of the sampled cases. As a script, it prints the offset for `.ci/run`."""
 
 import os
 import subprocess
@@ -9,7 +9,8 @@ from pathlib import Path
 VARIABLE = "QUORATE_TEST_OFFSET"
 INTERVAL = 6
 ALL = "all"
-CHOICES = [*map(str, range(INTERVAL)), ALL]
+NONE = "none"
+CHOICES = [*map(str, range(INTERVAL)), ALL, NONE]
 SOURCE_FOLDERS = ("checker", "invariants", "models", "reports", "tests")
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -24,6 +25,11 @@ def choose_offset(root: Path = ROOT) -> str:
     if requested not in CHOICES:
         raise ValueError(f"{VARIABLE} is {requested!r}, but must be one of: {', '.join(CHOICES)}")
     return requested
+
+
+def selected_groups(offset: str) -> list[int]:
+    """Return the groups of sampled cases that are in the second tier at an offset."""
+    return [group for group in range(INTERVAL) if offset in (ALL, str(group))]
 
 
 def _commit_hash(root: Path) -> int | None:

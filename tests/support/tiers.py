@@ -1,14 +1,15 @@
 """The pytest plugin that assigns cases to tiers, from their markers, the sample offset and the recorded long cases."""
 
 import zlib
-from collections import Counter
+from collections import Counter, defaultdict
 from pathlib import Path
 
 import pytest
 from long_cases import read_long_cases
-from sample_offset import ALL, INTERVAL, VARIABLE, choose_offset
+from sample_offset import INTERVAL, NONE, VARIABLE, choose_offset, selected_groups
 
 SAMPLED_TESTS = Path("tests/support/sampled_tests.txt")
+ORACLE = " oracle"
 OFFSET = pytest.StashKey[str]()
 
 
@@ -37,10 +38,7 @@ def pytest_terminal_summary(terminalreporter, config) -> None:
 def pytest_collection_modifyitems(config, items) -> None:
     """Add `slow` and `full` markers before pytest selects by markers."""
     _expand_slow_after_first(items)
-    _mark_sampled(items, set(read_sampled_tests(config.rootpath)))
-    # `--last-failed` collects only some cases, which changes their positions.
-    if config.stash[OFFSET] != ALL and not config.getoption("lf", default=False):
-        _sample(items, int(config.stash[OFFSET]), _named_paths(config))
+    _sample(config, items)
     # Demotion comes last, so that a case of the first tier is never sampled.
     _demote(items, read_long_cases(config.rootpath))
 
@@ -58,17 +56,25 @@ def _named_paths(config) -> set[Path]:
     return {(config.invocation_params.dir / argument.partition("::")[0]).resolve() for argument in config.args}
 
 
-def read_sampled_tests(root: Path) -> list[str]:
-    """Return the node IDs of the test functions that are `sampled` without a decorator."""
+def _eligible_for_sampling(config, items) -> list[pytest.Item]:
+    eligible = [item for item in items if _has(item, "slow") and not _has(item, "never_sampled", "full")]
+    # Stages name folders where shards name files, and both must agree on the tier of each case.
+    if config.stash[OFFSET] == NONE:
+        return eligible
+    # `--last-failed` collects only some cases, which changes their positions.
+    if config.getoption("lf", default=False):
+        return []
+    # A file that is run by name runs completely.
+    named_paths = _named_paths(config)
+    return [item for item in eligible if item.path.resolve() not in named_paths]
+
+
+def read_sampled_tests(root: Path) -> dict[str, bool]:
+    """Return the node ID of each sampled function, and whether it is a comparison with an oracle."""
     path = root / SAMPLED_TESTS
     lines = path.read_text(encoding="utf-8").splitlines() if path.exists() else []
-    return [line for line in lines if line and not line.startswith("#")]
-
-
-def _mark_sampled(items, functions: set[str]) -> None:
-    for item in items:
-        if _function(item) in functions:
-            item.add_marker("sampled")
+    entries = [line for line in lines if line and not line.startswith("#")]
+    return {entry.removesuffix(ORACLE): entry.endswith(ORACLE) for entry in entries}
 
 
 def _expand_slow_after_first(items) -> None:
@@ -80,19 +86,25 @@ def _expand_slow_after_first(items) -> None:
             seen.add(_function(item))
 
 
-def _sample(items, offset: int, named_paths: set[Path]) -> None:
-    """Keep every sixth `slow` case of each `sampled` function in the second tier, and mark the others `full`."""
-    positions = Counter()
-    for item in items:
-        function = _function(item)
-        is_candidate = _has(item, "sampled") and _has(item, "slow") and not _has(item, "never_sampled", "full")
-        # A file that is run by name runs completely.
-        if is_candidate and item.path.resolve() not in named_paths:
-            # Each function starts at its own phase, or else one offset would get every function's first case.
-            phase = zlib.crc32(function.encode())
-            if (phase + positions[function]) % INTERVAL != offset:
+def _sample(config, items) -> None:
+    """Keep every sixth case of each sampled function in the second tier, and mark the others `full`."""
+    has_oracle = read_sampled_tests(config.rootpath)
+    case_counts = Counter(_function(item) for item in items if not _has(item, "full"))
+    cases_by_function = defaultdict(list)
+    for item in _eligible_for_sampling(config, items):
+        if _function(item) in has_oracle:
+            cases_by_function[_function(item)].append(item)
+    for function, cases in cases_by_function.items():
+        interval = INTERVAL
+        if has_oracle[function] and len(cases) == case_counts[function]:
+            # No case is exempt from sampling, so the cases repeat until every offset has one.
+            interval = min(INTERVAL, len(cases))
+        kept = {group % interval for group in selected_groups(config.stash[OFFSET])}
+        # Each function starts at its own phase, or else one offset would get every function's first case.
+        phase = zlib.crc32(function.encode())
+        for position, item in enumerate(cases):
+            if (phase + position) % interval not in kept:
                 item.add_marker("full")
-            positions[function] += 1
 
 
 def _demote(items, long_cases: dict[str, float]) -> None:

@@ -180,7 +180,6 @@ def test_code_does_not_grow_with_the_state(shape, size):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("shape", SHAPES)
-@pytest.mark.sampled
 def test_every_mode_of_search_agrees_with_cpython(shape, tmp_path, monkeypatch):
     monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_STATES_TO_REDUCE", 1)
     monkeypatch.setattr("quorate.analyses.disk_search.explore.BLOCK_STATES", 16)

@@ -91,7 +91,6 @@ def deepest(make, written):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", DEEP)
-@pytest.mark.sampled
 def test_all_engines_handle_the_maximum_nesting_depth(kind, written):
     model = deepest(DEEP[kind], written)
     result = quorate.check(model, audit=True, z3_time=5)

@@ -97,7 +97,6 @@ def test_compiled_initial_states_match_python(model, tmp_path):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", SHIPPED)
-@pytest.mark.sampled
 def test_compiled_initial_states_match_python_for_shipped_models(name, tmp_path):
     compiled, native, _ = made(find_model(name)(), tmp_path)
     assert compiled is None or sorted(compiled.states) == sorted(native)

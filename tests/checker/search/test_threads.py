@@ -35,7 +35,6 @@ def found(model, options, threads):
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.sampled
 def test_result_is_independent_of_thread_count(in_small_batches, searched_in_memory):
     model, options = searched_in_memory
     single, two, three = (found(model, options, threads) for threads in (1, 2, 3))
@@ -117,7 +116,6 @@ class Switching:
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.sampled
 def test_optimized_code_gives_same_result(in_small_batches, monkeypatch, searched_in_memory, request):
     model, options = searched_in_memory
     switching = Switching(monkeypatch)

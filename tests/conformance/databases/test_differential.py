@@ -48,7 +48,6 @@ def test_model_includes_the_outcomes_of_one_program(driver, database):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("database", "level"), CASES)
-@pytest.mark.sampled
 def test_model_includes_the_outcomes_of_the_server(driver, database, level):
     seed = 100 * CASES.index((database, level))
     assert_included(
@@ -99,7 +98,6 @@ def test_comparison_detects_a_server_that_differs(driver, database, monkeypatch)
 
 
 @pytest.mark.slow
-@pytest.mark.sampled
 @pytest.mark.parametrize("database", LEVELS)
 def test_every_step_of_a_random_program_compiles(database):
     """The comparison assumes this, and so runs each step as compiled code does."""

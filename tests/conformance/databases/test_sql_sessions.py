@@ -104,7 +104,6 @@ LEVELS = ["read committed", "repeatable read", "serializable"]
 
 @pytest.mark.slow
 @pytest.mark.parametrize("level", LEVELS)
-@pytest.mark.sampled
 def test_exported_sql_replays_on_postgres(postgres, level):
     compare(Postgres(level), lambda: psycopg.connect(postgres, autocommit=True))
 

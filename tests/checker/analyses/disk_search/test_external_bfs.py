@@ -63,7 +63,6 @@ def found(model, options, *, with_digest=True, **more):
 
 @pytest.mark.slow_after_first
 @pytest.mark.never_demoted
-@pytest.mark.sampled
 def test_disk_search_matches_in_memory_search(in_small_blocks, searched, tmp_path):
     model, options = searched
     in_memory, on_disk = found(model, options), found(model, options, store=tmp_path)

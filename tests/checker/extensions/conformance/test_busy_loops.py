@@ -91,7 +91,6 @@ def computes_within_a_timeout():
 @pytest.mark.parametrize(
     "test", [waits_for_event, yields_while_waiting, waits_for_closure_variable, take_turns, computes_within_a_timeout]
 )
-@pytest.mark.sampled
 def test_loop_that_ends_passes(test):
     schedules(runs=3)(test)()
 

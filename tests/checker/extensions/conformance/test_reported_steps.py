@@ -99,7 +99,6 @@ def told(*said, adapter=Code, **arguments):
         ({"waiting": {uuid.UUID(int=1)}}, {"o": uuid.UUID(int=1)}),
     ],
 )
-@pytest.mark.sampled
 def test_common_python_values_are_normalized(adapter, state, arguments):
     told("sell", state, adapter=adapter, **arguments)
     told(Shop.sell, state, adapter=adapter, **arguments)
@@ -118,7 +117,6 @@ def test_common_python_values_are_normalized(adapter, state, arguments):
         ({}, {"o": 3.5}),
     ],
 )
-@pytest.mark.sampled
 def test_mismatched_value_is_a_conformance_error(state, arguments):
     with pytest.raises(NotAsTheModel, match="sell is forbidden"):
         told("sell", state, **arguments)

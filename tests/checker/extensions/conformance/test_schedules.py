@@ -361,7 +361,6 @@ async def dates():
     ],
     ids=lambda one: one.__name__,
 )
-@pytest.mark.sampled
 def test_correct_program_passes_every_schedule(program):
     async def test():
         step("take", w="w1")

@@ -68,7 +68,6 @@ def outer_loop(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize("error", [None, ValueError, KeyboardInterrupt, pytest.skip.Exception])
 @pytest.mark.parametrize("in_coroutine", [False, True])
-@pytest.mark.sampled
 def test_nothing_leaks_into_later_tests(outer_loop, error, in_coroutine):
     async def end():
         if error is not None:

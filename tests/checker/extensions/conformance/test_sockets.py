@@ -372,7 +372,6 @@ def observe(program):
 
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("program", TIMED_PROGRAMS + UNTIMED_PROGRAMS, ids=lambda program: program.__name__)
-@pytest.mark.sampled
 def test_simulated_sockets_match_loopback_sockets(program):
     # Use a new thread, so that `asyncio.run` leaves the event loop of this one alone.
     with ThreadPoolExecutor(1) as threads:

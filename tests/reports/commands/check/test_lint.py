@@ -187,7 +187,6 @@ def test_warnings_do_not_fail_check(quorate, unused):
         for name in installed_model_names()
     ],
 )
-@pytest.mark.sampled
 def test_shipped_models_and_variants_lint_cleanly(quorate, name):
     outcome = quorate("check", name, "--only-read")
     assert outcome.code == Exit.HOLDS

@@ -280,7 +280,6 @@ def of_another_tool(itf):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("name", installed_model_names())
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.full) for seed in (1, 2))])
-@pytest.mark.sampled
 def test_random_walk_replays_directly_and_through_itf(name, seed):
     model = find_model(name)()
     trace = walk(model, 12, f"{name} {seed}")

@@ -157,7 +157,6 @@ def test_counts_of_a_search_stopped_by_a_limit_are_not_compared(project, quorate
 
 
 @pytest.mark.slow
-@pytest.mark.sampled
 @pytest.mark.parametrize("folder", [".", "elsewhere"])
 @pytest.mark.parametrize("form", ["text", "json", "junit", "github", "markdown"])
 def test_reproduced_trace_exits_with_violation_code(form, folder, project, quorate, monkeypatch):

@@ -188,7 +188,6 @@ def test_passing_verdict_lists_uncaught_errors(quorate, options):
     ],
     ids=" ".join,
 )
-@pytest.mark.sampled
 def test_reports_and_diagrams_have_no_generated_name(quorate, command):
     Path("edited.py").write_text(MODELS.replace("row.update(n=1)", "row.update(n=0)"))
     run = quorate(*command)
