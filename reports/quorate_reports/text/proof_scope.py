@@ -55,7 +55,7 @@ def format_limit(limit: ScopeLimit) -> str:
 
 
 def format_limits(
-    limits: Sequence[ScopeLimit], width: int | None = None, title: str = "Fixed", *, keeps_lengths: bool = False
+    limits: Sequence[ScopeLimit], width: int | None = None, title: str = "Given", *, keeps_lengths: bool = False
 ) -> str:
     """Return a line that lists the limits, or "" if there are none.
 

@@ -55,7 +55,7 @@ TERMS_LIMITS = "MAX_TERM=2, 2 servers, term[*] in 0..2, len(log) <= 4"
 
 
 def test_a_check_lists_its_limits_with_the_constants_first(quorate):
-    assert f"Fixed: {TERMS_LIMITS}\n" in quorate("check", write(TERMS), "--no-z3").out
+    assert f"Given: {TERMS_LIMITS}\n" in quorate("check", write(TERMS), "--no-z3").out
 
 
 @pytest.mark.slow
@@ -73,7 +73,7 @@ def test_details_and_files_add_the_limits_that_parameters_imply(quorate):
 def test_many_limits_take_two_lines_and_keep_the_nodes(quorate):
     names = [f"LIMIT_NUMBER_{number}" for number in range(20)]
     source = TERMS.replace("UNUSED = 7", " = ".join([*names, "9"])).replace("< 4)", f"< min(4, {', '.join(names)}))")
-    [text] = re.findall(r"  Fixed: .*\n(?:    .*\n)*", quorate("check", write(source), "--no-z3").out)
+    [text] = re.findall(r"  Given: .*\n(?:    .*\n)*", quorate("check", write(source), "--no-z3").out)
     assert len(text.splitlines()) == 2
     assert re.search(r"2 servers, \d+ more \(see -v\)", " ".join(text.split()))
     assert all(f"{name}=9" in quorate("check", "model.py", "--no-z3", "-v").out for name in names[::19])
@@ -250,9 +250,9 @@ def test_a_fixed_node_count_rules_out_any_size(quorate, module, argument, scope)
     write(VOTE.format(module=module, body=body, quorum="self.servers // 2 + 1"))
     summary = flat(suite(quorate))
     assert f"proved for any number of servers {scope}" in summary
-    assert "Fixed: N=3" in summary
+    assert "Given: N=3" in summary
     # The second search finds the proof in the cache.
-    assert "Fixed: N=3" in quorate("prove", "model.py").out
+    assert "Given: N=3" in quorate("prove", "model.py").out
     assert "any size" not in quorate("check", "model.py", "-v").out
 
 

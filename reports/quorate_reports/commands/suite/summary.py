@@ -54,8 +54,8 @@ class RunSummary:
         models: dict[tuple[ScopeLimit, ...], list[str]] = {}
         for model, limits in self.limits.items():
             models.setdefault(limits, []).append(printable(model))
-        titles = {limits: f"Fixed in {join_names(names)}" for limits, names in models.items() if limits}
-        return [format_limits(limits, width, title if len(models) > 1 else "Fixed") for limits, title in titles.items()]
+        titles = {limits: f"Given in {join_names(names)}" for limits, names in models.items() if limits}
+        return [format_limits(limits, width, title if len(models) > 1 else "Given") for limits, title in titles.items()]
 
 
 def summarize(
