@@ -69,6 +69,23 @@ def test_each_type_has_its_form():
     assert [name for name, value in values.items() if value.is_changed] == ["log"]
 
 
+@pytest.mark.parametrize(
+    ("log", "applied", "is_drawn"),
+    [
+        ([0, 1, 1], [0, 0, 1], True),
+        ([[], [entry(1), entry(2)], []], [[], [], [entry(1)]], True),
+        ([0, 6, 6], [0, 0, 6], False),
+        ([0, 2, 2], [0, 0, 1], False),
+        ([0, 0, 1], [0, 0, 1], False),
+        ([False, True, True], [False, False, True], False),
+    ],
+)
+def test_a_full_lane_prefers_the_source_of_a_deciding_value(log, applied, is_drawn):
+    histories = {"a": [5, 6, 6]} | {name: [3, 4, 4] for name in "bcd"} | {"log": log, "applied": applied}
+    trace = trace_of(histories, reads=("applied",), decided_by=(("applied", "s1"),))
+    assert list(final_values(trace)) == ["a", "b", "c", "log" if is_drawn else "d", "applied"]
+
+
 def test_only_the_deciding_cells_of_the_last_row_are_blamed():
     rows = build_diagram(TRACE).rows
     blamed = [

@@ -12,7 +12,7 @@ from quorate.data.trace import StatePath, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
 from quorate_reports.diagrams.sequence.lane_roles import constant_roles
 from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_enum
-from quorate_reports.diagrams.sequence.last_writes import last_writes
+from quorate_reports.diagrams.sequence.last_writes import is_likely_source, last_writes
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.values import Change, printable
@@ -70,11 +70,11 @@ class LaneState:
         for name, tracked in self._variables.items():
             if name not in self._per_node and (party := self._sole_writing_party(tracked)):
                 self._per_node[name] = self._party_groups(replace(tracked, party=party))
+        self.last_writes = last_writes(trace)
         self._on_nodes = self._style_groups(self._select_node_groups())
         self._shorten_field_labels()
         self.shared = tuple(self._select_shared())
         self._shared_styles = [ValueStyle([tracked], self._nodes) for tracked in self.shared]
-        self.last_writes = last_writes(trace)
 
     def values_at(self, row: int, lane_count: int, *, is_last: bool) -> tuple[tuple[LaneValue, ...], ...]:
         """Return the values on each lane after a row's step. The lanes of `shared` are the last ones."""
@@ -220,7 +220,7 @@ class LaneState:
         return len(set(map(self._decides, tracked.leaves()))) > 1
 
     def _select_node_groups(self) -> list[list[TrackedVariable]]:
-        """Choose the requested values, or else those that the property reads and then those that change."""
+        """Choose the requested values, or else those that the property reads, their source, and others that change."""
         if self._requested:
             return [group for name in self._requested for group in self._per_node.get(name, ())]
         read = [group for name in self._read for group in self._per_node.get(name, ())]
@@ -235,8 +235,15 @@ class LaneState:
         if not any(map(self._is_enum, chosen)):
             # An enum is usually the node's role or phase, and a color takes no space.
             chosen += _add_while_room([], enums, 1)
+        sources = [group for group in others if group not in chosen and self._is_source(group)]
+        # If several values match, most of them do so by chance.
+        if len(sources) == 1:
+            chosen = _add_while_room(chosen, sources, MAX_NODE_VALUES)
         # The cause of a violation is often in a variable that the property does not read.
         return _add_while_room(chosen, [group for group in others if group not in chosen], MAX_NODE_VALUES)
+
+    def _is_source(self, group: Sequence[TrackedVariable]) -> bool:
+        return any(is_likely_source(tracked, self._trace, self.last_writes) for tracked in group)
 
     def _is_enum(self, group: Sequence[TrackedVariable]) -> bool:
         return is_enum((value for tracked in group for value in tracked.history), self._trace.lanes)
