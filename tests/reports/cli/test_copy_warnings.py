@@ -142,6 +142,23 @@ def test_either_rewrite_ends_the_warning_and_compiles(write, body, hinted, with_
     assert findings(as_in_python) == []
 
 
+@pytest.mark.parametrize(
+    "body",
+    [
+        "self.peer[n].term = 1\nfor k in self.N:\n    self.peer[k] = self.peer[n]{}",
+        "me, k = self.peer[n]{}, n\nself.peer[k].term = 1\nself.grew = me.term == 0",
+    ],
+)
+def test_a_hint_describes_the_copy_of_a_record_that_it_cannot_name(write, body):
+    def hints(suffix):
+        write(body.format(suffix))
+        return [item.hint for item in lint("m.py") if item.code.startswith("Q91")]
+
+    [hint] = hints("")
+    assert " a copy made with ._replace()" in hint
+    assert hints("._replace()") == []
+
+
 @pytest.mark.slow
 def test_a_suite_searches_again_if_an_edit_keeps_the_ir_but_changes_the_meaning_in_python(write, quorate):
     Path("quorate.toml").write_text('[[check]]\nmodel = "m.py"\n')

@@ -79,7 +79,7 @@ def _missed_write_warning(missed: MissedWrite, *, sees_write: bool, stays_shared
 
 
 def _explicit_copy(missed: MissedWrite) -> str:
-    """Return the source of the copy. It has an ellipsis for a value that is not plain to see."""
+    """Return the source of the copy. It omits a value that is not plain to see."""
     is_deep = missed.copier == DEEP_COPY
     text = missed.origin.text()
     with suppress(SyntaxError):
@@ -90,7 +90,13 @@ def _explicit_copy(missed: MissedWrite) -> str:
                 return _copy_of_iterable(value, is_deep=is_deep)
             case _, [ast.Assign([ast.Name() | ast.Attribute() | ast.Subscript()], value)] if _is_path(value):
                 return missed.copier.format(ast.unparse(value))
-    return missed.copier.format("...") if missed.kind != "loop" else "deepcopy(list(...))" if is_deep else "list(...)"
+    if missed.kind == "loop":
+        return "deepcopy(list(...))" if is_deep else "list(...)"
+    return _copy_of_unnamed(missed.copier)
+
+
+def _copy_of_unnamed(copier: str) -> str:
+    return copier.format("a copy made with " if copier.startswith("{}") else "...")
 
 
 def _copy_of_iterable(node: ast.expr, *, is_deep: bool) -> str:
@@ -143,7 +149,7 @@ def _sharing_warning(variables: Mapping[str, Type], shared: SharedCells, change:
         f"but in Python {_line(change, shared.span)} could change both"
     )
     kind = types_along(variables, shared.one)[-1][0]
-    copy = (DEEP_COPY if any(part.is_mutable for part in kind.parts) else shallow_copier(kind)).format("...")
+    copy = _copy_of_unnamed(DEEP_COPY if any(part.is_mutable for part in kind.parts) else shallow_copier(kind))
     hint = f"for separate objects, store {copy}; {ONE_OBJECT_HINT}"
     return Diagnostic("Q912", message, shared.span, hint, "warning")
 
