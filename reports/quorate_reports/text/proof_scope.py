@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from quorate.data.errors import join_names
 from quorate.data.nouns import is_plural, node_noun, plural_node_noun, pluralize
@@ -81,6 +81,11 @@ def write_limits(
         page.line(line, indent=2, hang=2)
 
 
+def unstated_node_counts(limits: Sequence[ScopeLimit], parameters: Collection[str]) -> list[ScopeLimit]:
+    """Return the node counts among the limits, except those that are set by name, as in `Server=3`."""
+    return [limit for limit in limits if limit.kind == "nodes" and limit.name not in parameters]
+
+
 def _format_node_range(entry: ParameterRange) -> str:
     nodes = _node_noun(entry)
     if entry.maximum is None:
@@ -89,10 +94,11 @@ def _format_node_range(entry: ParameterRange) -> str:
 
 
 def _node_noun(entry: ParameterRange) -> str:
+    return counted_nodes(printable(entry.name)) if entry.is_node_count else ""
+
+
+def counted_nodes(name: str) -> str:
     """Return the plural noun for the nodes that a type or parameter counts, or "" for a name such as `n` or `size`."""
-    if not entry.is_node_count:
-        return ""
-    name = printable(entry.name)
     if name[:1].isupper():
         return plural_node_noun(name)
     counted = re.sub(r"^(n|num|number_of|max)_|_count$", "", name)

@@ -83,7 +83,7 @@ def write_check_report(
             if index:
                 page.blank()
                 write_trace_headline(page, trace)
-            write_violation(page, trace, failing=result.failing)
+            write_violation(page, trace, result.failing, result.scope.limits)
             _write_equivalent_instances(page, equivalent)
         if result.walks is None and result.states.distinct:
             page.blank()

@@ -7,8 +7,10 @@ import textwrap
 from collections.abc import Callable, Mapping, Sequence
 
 from quorate.data.errors import Span
+from quorate.data.proof_scope import ScopeLimit
 from quorate.data.trace import Data, Trace
 from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, WARN, TextPage
+from quorate_reports.text.proof_scope import unstated_node_counts, write_limits
 from quorate_reports.text.steps import write_steps
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import Change, format_parameters, printable
@@ -41,16 +43,21 @@ def write_trace_headline(page: TextPage, trace: Trace) -> None:
     page.line((f"{VERDICT_MARKS[style]} {trace_headline(trace)}", style), hang=2)
 
 
-def write_violation(page: TextPage, trace: Trace, view: StateView | None = None, *, failing: str | None = None) -> None:
-    """Write the property's docstring, the parameters and the trace. `failing` is the node type that may crash."""
-    _write_introduction(page, trace, failing)
-    write_trace(page, trace, view)
+def write_violation(
+    page: TextPage, trace: Trace, failing: str | None = None, limits: Sequence[ScopeLimit] = ()
+) -> None:
+    """Write the property's docstring, parameters, node counts and trace. `failing` is the node type that may crash."""
+    _write_introduction(page, trace, failing, limits)
+    write_trace(page, trace)
 
 
-def _write_introduction(page: TextPage, trace: Trace, failing: str | None = None) -> None:
+def _write_introduction(
+    page: TextPage, trace: Trace, failing: str | None = None, limits: Sequence[ScopeLimit] = ()
+) -> None:
     for text in (first_paragraph(trace.doc), format_setup(trace.parameters, failing) if trace.parameters else ""):
         if text:
             page.line(text, indent=2, hang=0)
+    write_limits(page, unstated_node_counts(limits, trace.parameters))
     page.blank()
     if trace.kind not in (*WITNESS_KINDS, "difference"):
         page.line("Counterexample to induction" if trace.kind == "induction" else "Counterexample")

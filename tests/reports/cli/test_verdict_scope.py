@@ -79,6 +79,32 @@ def test_many_limits_take_two_lines_and_keep_the_nodes(quorate):
     assert all(f"{name}=9" in quorate("check", "model.py", "--no-z3", "-v").out for name in names[::19])
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("command", "count", "expected"),
+    [
+        ("check", "2", ["2 servers"]),
+        ("prove", "2", ["2 servers"]),
+        ("check", "n + 1", ["3 servers"]),
+        ("check", "n", []),
+        ("check -p Server=3", "2", []),
+    ],
+)
+def test_a_violation_names_the_node_counts_that_the_parameters_omit(quorate, command, count, expected):
+    source = TERMS.replace("Server = Node(2)", f"n = Param(2)\nServer = Node({count})").replace("+= 1", "= 2")
+    outcome = quorate(*command.split(), write(source))
+    assert "logged fails" in outcome.out
+    assert re.findall(r"Given: (.*)", outcome.out) == expected
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "noun"), [("n", "nodes"), ("N", "nodes"), ("size", "nodes"), ("n_peers", "peers")])
+def test_a_suite_does_not_use_the_name_of_a_number_as_a_noun(quorate, name, noun):
+    write(TERMS.replace("Server = Node(2)", f"{name} = Param(2)\nServer = Node({name})"))
+    Path("quorate.toml").write_text('[[check]]\nmodel = "model.py"\n')
+    assert f"holds on 2 {noun} " in flat(quorate("test"))
+
+
 def test_a_limit_names_the_part_that_it_applies_to():
     source = """
 class Parts(Model):

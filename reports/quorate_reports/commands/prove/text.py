@@ -40,7 +40,7 @@ from quorate_reports.commands.prove.next_steps import write_blockers, write_fals
 from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
-from quorate_reports.text.proof_scope import format_scope, write_limits
+from quorate_reports.text.proof_scope import format_scope, unstated_node_counts, write_limits
 from quorate_reports.text.result import write_saved_files, write_warnings
 from quorate_reports.text.step_labels import with_step_labels
 from quorate_reports.text.styled import Segment
@@ -80,6 +80,8 @@ def write_proof(
         page.line(f"{format_setup(bounded, result.failing)}{SMALLEST_NOTE if result.is_smallest else ''}", indent=2)
     if verbose or not isinstance(result.verdict, Violated):
         write_limits(page, result.scope.limits, verbose=verbose, keeps_lengths=bool(free))
+    else:
+        write_limits(page, unstated_node_counts(result.scope.limits, result.parameters))
     if result.mistranslation is not None:
         page.line((printable(describe_mistranslation(result.mistranslation)), WARN), indent=2, hang=2)
     elif result.tried and not isinstance(result.verdict, Violated):

@@ -12,7 +12,7 @@ from typing import TypeAlias
 from quorate.analyses.suite.claim import ParameterValue
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.data.errors import join_names
-from quorate.data.nouns import plural_node_noun
+from quorate_reports.text.proof_scope import counted_nodes
 
 Configuration: TypeAlias = Mapping[str, ParameterValue]
 Grid: TypeAlias = dict[str, frozenset[ParameterValue]]
@@ -69,7 +69,8 @@ def _describe_grid(grid: Grid, model: ModelFacts) -> str:
     settings = []
     for name, values in grid.items():
         if name == model.nodes and values != {1}:
-            nodes = f"on {_format_values(values)} {plural_node_noun(name)}"
+            noun = counted_nodes(name) if len(name) > 1 else ""
+            nodes = f"on {_format_values(values)} {noun or 'nodes'}"
         elif values != {model.defaults.get(name)}:
             settings.append(f"{name}={_format_values(values)}")
     return f"{nodes} with {', '.join(settings)}".lstrip() if settings else nodes
