@@ -55,7 +55,7 @@ TERMS_LIMITS = "MAX_TERM=2, 2 servers, term[*] in 0..2, len(log) <= 4"
 
 
 def test_a_check_lists_its_limits_with_the_constants_first(quorate):
-    assert f"Fixed: {TERMS_LIMITS}\n" in quorate("check", write(TERMS), "--no-z3").out
+    assert f"Given: {TERMS_LIMITS}\n" in quorate("check", write(TERMS), "--no-z3").out
 
 
 @pytest.mark.slow
@@ -73,10 +73,36 @@ def test_details_and_files_add_the_limits_that_parameters_imply(quorate):
 def test_many_limits_take_two_lines_and_keep_the_nodes(quorate):
     names = [f"LIMIT_NUMBER_{number}" for number in range(20)]
     source = TERMS.replace("UNUSED = 7", " = ".join([*names, "9"])).replace("< 4)", f"< min(4, {', '.join(names)}))")
-    [text] = re.findall(r"  Fixed: .*\n(?:    .*\n)*", quorate("check", write(source), "--no-z3").out)
+    [text] = re.findall(r"  Given: .*\n(?:    .*\n)*", quorate("check", write(source), "--no-z3").out)
     assert len(text.splitlines()) == 2
     assert re.search(r"2 servers, \d+ more \(see -v\)", " ".join(text.split()))
     assert all(f"{name}=9" in quorate("check", "model.py", "--no-z3", "-v").out for name in names[::19])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("command", "count", "expected"),
+    [
+        ("check", "2", ["2 servers"]),
+        ("prove", "2", ["2 servers"]),
+        ("check", "n + 1", ["3 servers"]),
+        ("check", "n", []),
+        ("check -p Server=3", "2", []),
+    ],
+)
+def test_a_violation_names_the_node_counts_that_the_parameters_omit(quorate, command, count, expected):
+    source = TERMS.replace("Server = Node(2)", f"n = Param(2)\nServer = Node({count})").replace("+= 1", "= 2")
+    outcome = quorate(*command.split(), write(source))
+    assert "logged fails" in outcome.out
+    assert re.findall(r"Given: (.*)", outcome.out) == expected
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "noun"), [("n", "nodes"), ("N", "nodes"), ("size", "nodes"), ("n_peers", "peers")])
+def test_a_suite_does_not_use_the_name_of_a_number_as_a_noun(quorate, name, noun):
+    write(TERMS.replace("Server = Node(2)", f"{name} = Param(2)\nServer = Node({name})"))
+    Path("quorate.toml").write_text('[[check]]\nmodel = "model.py"\n')
+    assert f"holds on 2 {noun} " in flat(quorate("test"))
 
 
 def test_a_limit_names_the_part_that_it_applies_to():
@@ -250,9 +276,9 @@ def test_a_fixed_node_count_rules_out_any_size(quorate, module, argument, scope)
     write(VOTE.format(module=module, body=body, quorum="self.servers // 2 + 1"))
     summary = flat(suite(quorate))
     assert f"proved for any number of servers {scope}" in summary
-    assert "Fixed: N=3" in summary
+    assert "Given: N=3" in summary
     # The second search finds the proof in the cache.
-    assert "Fixed: N=3" in quorate("prove", "model.py").out
+    assert "Given: N=3" in quorate("prove", "model.py").out
     assert "any size" not in quorate("check", "model.py", "-v").out
 
 
