@@ -112,12 +112,14 @@ def _compile(text: str, *, quick: bool, unroll: bool) -> bytes:
         module.verify()
     except RuntimeError as error:
         raise InternalError(f"the emitted LLVM code is not valid: {error}") from error
-    if not quick:
-        options = llvm.create_pipeline_tuning_options(speed_level=2)
-        options.loop_unrolling = unroll
-        passes = llvm.create_pass_builder(machine, options)
-        passes.getModulePassManager().run(module, passes)
-    return bytes(machine.emit_object(module))
+    # After Ctrl-C, the garbage collector could otherwise free the context before its module.
+    with module:
+        if not quick:
+            options = llvm.create_pipeline_tuning_options(speed_level=2)
+            options.loop_unrolling = unroll
+            passes = llvm.create_pass_builder(machine, options)
+            passes.getModulePassManager().run(module, passes)
+        return bytes(machine.emit_object(module))
 
 
 def _link(objects: Sequence[bytes]) -> Any:
