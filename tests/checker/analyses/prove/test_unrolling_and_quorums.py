@@ -111,8 +111,12 @@ class DistantRanges(Model):
         first = self.top * GIGA
         return all(value <= 4 for number in range(first, first + 1, 2) for value in {number // HUGE})
 
+    @invariant
+    def count_is_small(self):
+        return all(value <= 2 for value in {sum(1 for _ in range(4 * HUGE - 2, 4 * HUGE - 100 + self.top))})
 
-@pytest.mark.parametrize("name", ["element_is_small", "element_is_large", "even_element_is_small"])
+
+@pytest.mark.parametrize("name", ["element_is_small", "element_is_large", "even_element_is_small", "count_is_small"])
 def test_a_loop_variable_can_exceed_the_range_of_machine_integers(name):
     assert prove(DistantRanges, properties=[name], for_any=["top"], workers=1).unbounded == ()
 
