@@ -1,59 +1,155 @@
-"""Prints the stored states and CPU time of the covering and the exact search, on model-written protocols.
+"""Prints the largest cluster that each strategy finishes in a minute, and compares Quorate with SPIN on the same Raft.
 
-    python benchmarks/covering.py [--max-time TIME]
+    python benchmarks/covering.py [--max-time TIME] [raft] [paxos] [gossip] [spin]
 
-Each time is that of a whole `quorate check` on one thread, with the machine code of the engines already cached.
+Every run has one thread and 8 GB. Quorate's times are the CPU seconds of a whole `quorate check`, which compiles the
+model. SPIN's times exclude compilation. `spin` selects the comparison, which has no time limit.
 """
 
 from __future__ import annotations
 
 import argparse
+import re
+import shutil
+import subprocess
 import tempfile
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
-from measuring import command
+from measuring import HERE, LargeSearch, command, processor_seconds
+from peers import compiled_by_spin
 
-CORPUS = Path(__file__).parents[1] / "tests/corpus"
-FIGURE_2 = "repaired/c06_raft_figure2.py"
-MODELS: dict[str, tuple[str, dict[str, str]]] = {
-    "Raft: 3 servers, 2 terms, 2 entries": (FIGURE_2, {"= 3, 2, 1": "= 3, 2, 2"}),
-    "Raft: 3 servers, 4 terms, 1 entry": (FIGURE_2, {"= 3, 2, 1": "= 3, 4, 1"}),
-    "Raft: 5 servers, 2 terms, 1 entry": (FIGURE_2, {"= 3, 2, 1": "= 5, 2, 1"}),
-    "`raft_replication`": ("full/raft_replication.py", {}),
-    "`raft_replication` without its capacity": ("full/raft_replication.py", {", capacity=96": ""}),
-    "`paxos_single`": ("full/paxos_single.py", {}),
-    "`multi_paxos`": ("full/multi_paxos.py", {}),
-    "Bracha's broadcast": ("repaired/c05_bracha.py", {}),
+from quorate.data.errors import Exit
+from quorate.data.quantities import parse_seconds
+
+STRATEGIES = ("exact", "cover", "auto")
+REFUSALS = (Exit.LOAD, Exit.PARAMETER, Exit.USAGE)
+TIMED_OUT = "out of time"
+PAXOS = HERE.parent / "tests/corpus/full/paxos_single.py"
+ROWS = {
+    "raft": (LargeSearch("raft-paper", {"max_term": 2, "max_log": 1, "restarts": False}), "servers"),
+    "paxos": (LargeSearch(str(PAXOS), {"fixed": True, "max_round": 2}), "n"),
+    "gossip": (LargeSearch(str(HERE / "rumor.py"), {"max_version": 2}), "nodes"),
 }
-"""Each model's file, and the edits that give it its size."""
+"""Each row's search, and the parameter that sets the size of its cluster."""
+COMPARED = LargeSearch("raft-paper", {"servers": 3, "max_term": 1, "max_log": 1, "restarts": True})
 
 
-def measure(path: Path, strategy: str, max_time: str) -> list[str]:
-    options = ["-p", "fixed=true", "--strategy", strategy, "--threads", "1", "--no-z3", "--max-time", max_time]
-    run = command(str(path), *options, cache=path.parent / "cache", every_state=False)
-    stored = f"{run.report['symmetry']['kept']:,}"
-    if run.report["verdict"] == "inconclusive":
-        return [f"over {stored}", "stopped"]
-    return [stored, f"{run.processor:.1f}"]
+@dataclass(frozen=True)
+class Finished:
+    stored: int
+    seconds: float
+
+
+class UnfinishedError(Exception):
+    """A run without a verdict. The message is the reason."""
+
+
+def run_quorate(
+    search: LargeSearch, folder: Path, strategy: str, max_time: float | None = None, *, every_state: bool = False
+) -> Finished:
+    options = ["--strategy", strategy, "--threads", "1", "--max-memory", "8GB", "--quiet"]
+    if max_time is not None:
+        options += ["--max-time", str(max_time)]
+    # With a shared cache, a strategy would reuse the model that an earlier one compiled.
+    with tempfile.TemporaryDirectory() as cache:
+        shutil.copytree(folder, cache, dirs_exist_ok=True)
+        run = command(*search.arguments, *options, cache=Path(cache), every_state=every_state, allow=REFUSALS)
+    if "error" in run.report:
+        raise UnfinishedError(f"refused: {run.report['error']['message']}")
+    # --max-time does not limit every phase, so a verdict can arrive too late.
+    if max_time is not None and run.processor > max_time:
+        raise UnfinishedError(TIMED_OUT)
+    if run.report["exit_code"] != Exit.HOLDS:
+        reasons = (part["reason"] for part in (run.report, *run.report["properties"]))
+        raise UnfinishedError(next(filter(None, reasons)))
+    return Finished(run.report["symmetry"]["kept"], run.processor)
+
+
+def run_spin(search: LargeSearch, folder: Path, max_time: float | None = None) -> Finished:
+    macros = (f"-D{name.upper()}={value:d}" for name, value in search.parameters.items())
+    pan = compiled_by_spin("raft_paper", folder, *macros)
+    if pan is None:
+        raise UnfinishedError("SPIN is not installed")
+    try:
+        seconds, output = processor_seconds(pan, "-w24", "-m10000", "-b", "-n", timeout=max_time)
+    except subprocess.TimeoutExpired:
+        raise UnfinishedError(TIMED_OUT) from None
+    if "reached -DMEMLIM bound" in output:
+        raise UnfinishedError("out of memory")
+    stored = re.search(r"errors: 0\s+(\d+) states, stored", output)
+    assert stored, output
+    assert "Search not completed" not in output, output
+    return Finished(int(stored[1]), seconds)
+
+
+def largest_cluster(row: str, run: Callable[[LargeSearch], Finished]) -> str:
+    """Grow the cluster until a run does not finish. Describe the last finished run, and what stopped the next."""
+    search, parameter = ROWS[row]
+    largest = "none"
+    size = 2
+    while True:
+        try:
+            finished = run(replace(search, parameters={**search.parameters, parameter: size}))
+        except UnfinishedError as error:
+            return largest if str(error) == TIMED_OUT else f"{largest}; at {size}, {error}"
+        largest = f"**{size}** ({finished.stored:,} states, {finished.seconds:.1f} s)"
+        size += 1
+
+
+def describe(search: LargeSearch) -> str:
+    return ", ".join([f"`{search.name}`", *(f"{name}={value}" for name, value in search.parameters.items())])
+
+
+def print_reach(rows: list[str], folder: Path, max_time: float) -> None:
+    print(f"| largest cluster in {max_time:g} s | {' | '.join(STRATEGIES)} | SPIN |")
+    print("|---|---|---|---|---|", flush=True)
+    for row in rows:
+        cells = [describe(ROWS[row][0])]
+        for strategy in STRATEGIES:
+            run = partial(run_quorate, folder=folder, strategy=strategy, max_time=max_time)
+            cells.append(largest_cluster(row, run))
+        spin = partial(run_spin, folder=folder, max_time=max_time)
+        cells.append(largest_cluster(row, spin) if row == "raft" else "–")
+        print(f"| {' | '.join(cells)} |", flush=True)
+    print()
+
+
+def print_comparison(folder: Path) -> None:
+    spin = run_spin(COMPARED, folder)
+    exact = run_quorate(COMPARED, folder, "exact", every_state=True)
+    cover = run_quorate(COMPARED, folder, "cover")
+    assert spin.stored == exact.stored, (spin, exact)
+    print(f"| {describe(COMPARED)} | stored states | CPU seconds |")
+    print("|---|---:|---:|")
+    for title, finished in {"SPIN": spin, "exact, without symmetry": exact, "cover": cover}.items():
+        print(f"| {title} | {finished.stored:,} | {finished.seconds:.1f} |")
 
 
 def main() -> None:
+    known = [*ROWS, "spin"]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--max-time", default="20s", metavar="TIME", help="default: %(default)s")
-    max_time = parser.parse_args().max_time
-    print("| model | states, covering | CPU seconds | states, exact | CPU seconds |")
-    print("|---|---:|---:|---:|---:|")
-    with tempfile.TemporaryDirectory() as folder:
-        path = Path(folder, "model.py")
-        path.write_text((CORPUS / "full/unstreamed_paxos.py").read_text("utf-8"), "utf-8")
-        measure(path, "cover", "10s")  # This caches the optimized engine.
-        for title, (name, edits) in MODELS.items():
-            source = (CORPUS / name).read_text("utf-8")
-            for old, new in edits.items():
-                source = source.replace(old, new)
-            path.write_text(source, "utf-8")
-            cells = [title, *measure(path, "cover", max_time), *measure(path, "exact", max_time)]
-            print(f"| {' | '.join(cells)} |", flush=True)
+    parser.add_argument("rows", nargs="*", default=known, metavar="ROW", help="default: all")
+    parser.add_argument("--max-time", default="60s", metavar="TIME", help="default: %(default)s")
+    arguments = parser.parse_args()
+    if not set(arguments.rows) <= set(known):
+        parser.error(f"the rows are {', '.join(known)}")
+    if "spin" in arguments.rows and shutil.which("spin") is None:
+        parser.error(f"SPIN is not installed: select rows from {', '.join(ROWS)}")
+    max_time = parse_seconds(arguments.max_time, "--max-time")
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        # Cache the optimized engines, with a model that is not measured.
+        warm_up = str(PAXOS.with_name("multi_paxos.py"))
+        for strategy in ("exact", "cover"):
+            options = ["--strategy", strategy, "--threads", "1", "--no-z3", "--max-time", "5s", "--quiet"]
+            command(warm_up, "-p", "fixed=true", *options, cache=folder, every_state=False)
+        if rows := [row for row in ROWS if row in arguments.rows]:
+            print_reach(rows, folder, max_time)
+        if "spin" in arguments.rows:
+            print_comparison(folder)
 
 
 if __name__ == "__main__":

@@ -90,9 +90,11 @@ def environment(cache: Path) -> dict[str, str]:
     return {**os.environ, "XDG_CACHE_HOME": str(cache), "PYTHONDONTWRITEBYTECODE": ""}
 
 
-def command(*arguments: str, cache: Path, every_state: bool = True, program: Path = QUORATE) -> Run:
+def command(
+    *arguments: str, cache: Path, every_state: bool = True, program: Path = QUORATE, allow: tuple[Exit, ...] = ()
+) -> Run:
     """Run and measure `quorate check` in a subprocess. `every_state` disables symmetry reduction, for comparison with
-    tools that lack it."""
+    tools that lack it. `allow` lists the error codes that do not end the benchmark."""
     options = [*(["--no-symmetry"] if every_state else []), "--format", "json"]
     with tempfile.TemporaryFile() as output:
         began = time.perf_counter()
@@ -100,17 +102,17 @@ def command(*arguments: str, cache: Path, every_state: bool = True, program: Pat
         _, status, usage = os.wait4(process.pid, 0)
         wall = time.perf_counter() - began
         code = os.waitstatus_to_exitcode(status)
-        if code not in (Exit.HOLDS, Exit.INCONCLUSIVE):
+        if code not in (Exit.HOLDS, Exit.INCONCLUSIVE, *allow):
             sys.exit(f"{program} check {' '.join(arguments)} failed with exit code {code}")
         output.seek(0)
         report = json.load(output)
     return Run(wall, usage.ru_utime + usage.ru_stime, usage.ru_maxrss * 1024, report)
 
 
-def processor_seconds(*arguments: str | Path) -> tuple[float, str]:
-    """Return a program's CPU time and output."""
+def processor_seconds(*arguments: str | Path, timeout: float | None = None) -> tuple[float, str]:
+    """Return a program's CPU time and output. Raises TimeoutExpired after `timeout` seconds."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    output = subprocess.run(arguments, check=True, capture_output=True, text=True).stdout
+    output = subprocess.run(arguments, check=True, capture_output=True, text=True, timeout=timeout).stdout
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime, output
 

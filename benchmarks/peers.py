@@ -24,12 +24,12 @@ def compiled_by_hand(name: str, folder: Path) -> Path | None:
     return folder / name
 
 
-def compiled_by_spin(name: str, folder: Path) -> Path | None:
-    """Compile a Promela model into a verifier. Return None if SPIN or the model is missing."""
+def compiled_by_spin(name: str, folder: Path, *macros: str) -> Path | None:
+    """Compile a Promela model into a verifier, with -D `macros`. Return None if SPIN or the model is missing."""
     model = HERE / "by_hand" / f"{name}.pml"
     if shutil.which("spin") is None or not model.exists():
         return None
-    subprocess.run(["spin", "-a", model], cwd=folder, check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(["spin", *macros, "-a", model], cwd=folder, check=True, stdout=subprocess.DEVNULL)
     options = ["-O3", "-march=native", "-DSAFETY", "-DNOREDUCE", "-DNOFAIR", "-DMEMLIM=8000"]
     subprocess.run(["cc", *options, "-o", "pan", "pan.c"], cwd=folder, check=True)
     return folder / "pan"
