@@ -83,7 +83,7 @@ def main(protocols: list[str]) -> None:
         current.add(file)
         if protocols and name not in protocols:
             continue
-        result = check(variant(**variant.expected.found_at))
+        result = check(variant(**variant.expected.found_at), strategy="cover" if name == "raft-paper" else "exact")
         if not isinstance(result.verdict, Violated):
             sys.exit(f"{name}:{variant.__name__} has no counterexample at its `found_at` parameters")
         (FOLDER / file).write_text(sequence_to_svg(build_diagram(result.verdict.trace)), encoding="utf-8")
