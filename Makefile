@@ -205,6 +205,7 @@ baselines: $(RUNTIME)
 benchmark: $(RUNTIME)
 	@$(BIN)/python benchmarks/peers.py
 	@$(BIN)/python benchmarks/users.py
+	@$(BIN)/python benchmarks/covering.py
 	@$(BIN)/python benchmarks/raft_full.py
 	@$(BIN)/python benchmarks/cores.py
 	@$(BIN)/python benchmarks/waiting.py

@@ -7,6 +7,7 @@ import os
 from collections.abc import Iterable
 from pathlib import Path
 
+import quorate_models.raft
 from quorate.analyses.suite.shipped import read_shipped_suite, shipped_suite_file
 from quorate.language.loading.finder import find_model
 from quorate.language.properties.base import Property
@@ -32,7 +33,8 @@ def _sources(name: str) -> dict[str, list[Path]]:
     checked = dict.fromkeys(find_model(check.spec) for check in read_shipped_suite(name).checks)
     models = [find_model(name), *(model for model in checked if model.expected is None)]
     return {
-        "model": [Path(inspect.getfile(models[0]))],
+        # The package of `raft` gives the order in which to read its layers.
+        "model": [Path(inspect.getfile(quorate_models.raft if name == "raft" else models[0]))],
         "suite": [Path(str(shipped_suite_file(name)))],
         "properties": _files_of(prop for model in models for prop in model.model_properties()),
         "lemmas": _files_of(lemma for model in models for lemma in model.model_lemmas()),

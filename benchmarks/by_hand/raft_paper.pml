@@ -57,16 +57,13 @@ typedef Server {
 }
 
 Server servers[SERVERS];
-byte elected[MAX_TERM];               /* for each term, a bit for each leader */
-int committed;                        /* the bits of COMMIT */
 short choice;                         /* the arguments of the current step, and 0 between steps */
 
-#define COMMIT(index, entry, term) (1 << ((((index) - 1) * MAX_TERM + (entry) - 1) * MAX_TERM + (term) - 1))
 #define me servers[_pid]
 
 /* Temporaries of a d_step, which are not part of the state. */
 hidden int message, src, term, log_index, log_term, entries, leader_commit, granted, success;
-hidden int i, j, k, n, count, last, entry, applied, body, sent;
+hidden int i, j, k, n, count, last, entry, body, sent;
 
 /* -- The network */
 
@@ -100,9 +97,6 @@ inline update_term() {
 }
 
 inline commit_through(index) {
-    for (k : me.commit_index + 1 .. index) {
-        committed = committed | COMMIT(k, TERM_AT(me.log, k), me.current_term)
-    }
     me.commit_index = MAX(me.commit_index, index)
 }
 
@@ -153,7 +147,6 @@ inline count_vote() {
             me.next_index[j] = LENGTH(me.log) + 1;
             me.match_index[j] = 0
         }
-        elected[me.current_term - 1] = elected[me.current_term - 1] | (1 << _pid)
     :: else
     fi
 }
@@ -292,51 +285,40 @@ active [SERVERS] proctype server()
 
 /* -- The state invariants of Figure 3 */
 
+#define SHARE_PREFIX(index) (PREFIX(servers[i].log, index) == PREFIX(servers[j].log, index))
+
 inline election_safety() {
-    for (k : 0 .. MAX_TERM - 1) {
-        assert((elected[k] & (elected[k] - 1)) == 0)
-    }
+    assert(i == j || servers[i].role != LEADER || servers[j].role != LEADER ||
+           servers[i].current_term != servers[j].current_term)
 }
 
 inline log_matching() {
     for (k : 1 .. MIN(LENGTH(servers[i].log), LENGTH(servers[j].log))) {
-        assert(TERM_AT(servers[i].log, k) != TERM_AT(servers[j].log, k) ||
-               PREFIX(servers[i].log, k) == PREFIX(servers[j].log, k))
+        assert(TERM_AT(servers[i].log, k) != TERM_AT(servers[j].log, k) || SHARE_PREFIX(k))
     }
 }
 
 inline leader_completeness() {
-    for (i : 0 .. SERVERS - 1) {
-        assert(servers[i].role != LEADER || servers[i].current_term <= term || TERM_AT(servers[i].log, k) == entry)
-    }
+    assert(servers[i].role != LEADER || servers[j].current_term > servers[i].current_term ||
+           SHARE_PREFIX(servers[j].commit_index))
 }
 
 inline state_machine_safety() {
-    assert(applied == 0 || applied == entry);
-    applied = entry
+    assert(SHARE_PREFIX(MIN(servers[i].commit_index, servers[j].commit_index)))
 }
 
 active proctype invariants()
 {
     do
     :: d_step {
-        for (i : 1 .. SERVERS - 1) {
-            for (j : 0 .. i - 1) {
-                log_matching()
+        for (i : 0 .. SERVERS - 1) {
+            for (j : 0 .. SERVERS - 1) {
+                election_safety();
+                log_matching();
+                leader_completeness();
+                state_machine_safety()
             }
         }
-        for (k : 1 .. INDEXES - 1) {
-            applied = 0;
-            for (entry : 1 .. MAX_TERM) {
-                for (term : 1 .. MAX_TERM) {
-                    if
-                    :: committed & COMMIT(k, entry, term) -> leader_completeness(); state_machine_safety()
-                    :: else
-                    fi
-                }
-            }
-        }
-        election_safety();
         skip
     }
     od

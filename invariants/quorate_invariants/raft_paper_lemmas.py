@@ -1,7 +1,7 @@
 """The lemmas that prove Election Safety and Log Matching of `raft-paper`, for any number of servers.
 
 They follow sections 5.2 and 5.3 of the Raft paper (Ongaro & Ousterhout, 2014). The network keeps every message, so the
-proof needs no history variable.
+only history variable is `elected`.
 """
 
 from __future__ import annotations
@@ -18,14 +18,9 @@ def is_candidate(m: Any, i: Any, term: int) -> Any:
     return m.role[i] == m.Role.CANDIDATE and m.current_term[i] == term
 
 
-def won(m: Any, i: Any, term: int) -> bool:
-    """Return whether server i has been elected in a term."""
-    return m.Election(leader=i, term=term) in m.elected
-
-
 def voted(m: Any, voter: Any, i: Any, term: int) -> Any:
     """Return whether a vote for server i counts in a term. A candidate's own vote is not a message."""
-    is_own_vote = voter == i and (is_candidate(m, i, term) or won(m, i, term))
+    is_own_vote = voter == i and (is_candidate(m, i, term) or i in m.elected[term])
     return is_own_vote or m.VoteReply(src=voter, dst=i, term=term, vote_granted=True) in m.network
 
 
@@ -65,7 +60,17 @@ def counted_votes_were_cast(m: Any) -> bool:
 @invariant(uses=[counted_votes_were_cast])
 def winners_had_majorities(m: Any) -> bool:
     """A majority voted for each winner of an election (5.2)."""
-    return all(len({voter for voter in m.Server if voted(m, voter, e.leader, e.term)}) >= m.majority for e in m.elected)
+    return all(
+        len({voter for voter in m.Server if voted(m, voter, i, term)}) >= m.majority
+        for term in m.Term
+        for i in m.elected[term]
+    )
+
+
+@invariant(uses=[one_vote_per_term, counted_votes_were_cast, winners_had_majorities])
+def one_winner_per_term(m: Any) -> bool:
+    """At most one leader is ever elected in a term (Figure 3, Election Safety)."""
+    return all(i == j for term in m.Term for i in m.elected[term] for j in m.elected[term])
 
 
 # -- Log Matching: a term's leader creates at most one entry per index, and each copy keeps the entry's predecessor.
@@ -75,7 +80,7 @@ def winners_had_majorities(m: Any) -> bool:
 def leaders_were_elected(m: Any) -> bool:
     """Elections start in term 1, and a leader won the election of its term (5.2)."""
     return all(
-        m.current_term[i] > 0 and (m.role[i] == m.Role.CANDIDATE or won(m, i, m.current_term[i]))
+        m.current_term[i] > 0 and (m.role[i] == m.Role.CANDIDATE or i in m.elected[m.current_term[i]])
         for i in m.Server
         if m.role[i] != m.Role.FOLLOWER
     )
@@ -84,14 +89,14 @@ def leaders_were_elected(m: Any) -> bool:
 @invariant(uses=[])
 def winners_do_not_run_again(m: Any) -> bool:
     """The winner of a term is never again a candidate in that term, even after a restart (5.2)."""
-    return all(m.current_term[e.leader] >= e.term and not is_candidate(m, e.leader, e.term) for e in m.elected)
+    return all(m.current_term[i] >= term and not is_candidate(m, i, term) for term in m.Term for i in m.elected[term])
 
 
 @invariant(uses=[leaders_were_elected])
 def requests_come_from_winners(m: Any) -> bool:
     """The winner of a term sends its AppendEntries, to other servers, and their entries fit into a log (5.3)."""
     return all(
-        won(m, a.src, a.term) and a.src != a.dst and a.prev_log_index + len(a.entries) <= m.max_log
+        a.src in m.elected[a.term] and a.src != a.dst and a.prev_log_index + len(a.entries) <= m.max_log
         for a in m.network.of(m.AppendEntries)
     )
 
@@ -99,13 +104,11 @@ def requests_come_from_winners(m: Any) -> bool:
 def was_created(m: Any, position: int, term: int) -> Any:
     """Return whether the term has a winner, who can no longer append an entry at this position of its log."""
     return any(
-        m.role[i] != m.Role.LEADER or m.current_term[i] != term or position < len(m.log[i])
-        for i in m.Server
-        if won(m, i, term)
+        m.role[i] != m.Role.LEADER or m.current_term[i] != term or position < len(m.log[i]) for i in m.elected[term]
     )
 
 
-ONE_LEADER: list[Any] = ["election_safety", leaders_were_elected, winners_do_not_run_again, requests_come_from_winners]
+ONE_LEADER = [one_winner_per_term, leaders_were_elected, winners_do_not_run_again, requests_come_from_winners]
 
 
 @invariant(uses=[*ONE_LEADER, "sent_entries_were_created"])
@@ -171,6 +174,7 @@ LEMMAS = [
     one_vote_per_term,
     counted_votes_were_cast,
     winners_had_majorities,
+    one_winner_per_term,
     leaders_were_elected,
     winners_do_not_run_again,
     requests_come_from_winners,

@@ -28,6 +28,7 @@ SLOW = {
     "etcd-raft:TransfersToOldVoters",
     "raft-membership:ChangesBeforeItCommits",
     "raft-tla:VoteWithoutLog",
+    "raft-paper:CommitsEarlierTerms",
     "raft-reads:AnswersAlone",
     "raft:CommitsOlderTerms",
     "paxos-roles:CountsStalePromises",

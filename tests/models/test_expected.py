@@ -41,7 +41,8 @@ def test_brute_force_matches_pinned_verdict(expected_of_plain_search, model_of, 
 @pytest.mark.slow_after_first
 def test_checker_confirms_pinned_verdicts_and_variant_claims(said, model_of, cache, repository):
     model = model_of(said.name)
-    result = check(model(**said.parameters), cache_dir=cache)
+    strategy = "cover" if said.name.startswith("raft-paper:") else "exact"
+    result = check(model(**said.parameters), strategy=strategy, cache_dir=cache)
     if said.pinned:
         agrees(result, said.pinned)
     if said.catches:

@@ -16,7 +16,12 @@ def scaled_range(start, stop):
     return range(start, start + scaled(stop - start))
 
 
+def _needs_covering(variant):
+    return "raft_paper" in variant.__module__ and variant.expected.found_at["max_log"] > 0
+
+
 def sample_variants(variants, always=()):
     """Return the broken variants of one protocol on which to compare engines, including those named in `always`."""
-    sample = list(variants)[:: 1 if IS_OPEN_ENDED else SAMPLE_RATIO]
+    variants = [variant for variant in variants if not _needs_covering(variant)]
+    sample = variants[:: 1 if IS_OPEN_ENDED else SAMPLE_RATIO]
     return [variant for variant in variants if variant in sample or variant.__name__ in always]

@@ -1,6 +1,7 @@
 """Raft as in Figure 2 of Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014).
 
-Names and section numbers are the paper's. Log indexes start at 1.
+Names and section numbers are the paper's, except that `src` is a message's candidateId or leaderId. Each action and
+handler is one atomic step. `require` is a condition of the protocol, and `within` only bounds the search.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from enum import Enum
 from quorate import (
     Bool,
     Bound,
+    History,
     Int,
     Map,
     Message,
@@ -36,6 +38,7 @@ class RaftPaper(Model):
 
     idea = "Raft"
 
+    # Majorities are counted when a reply arrives, so a single server would make no progress.
     servers = Param(3, minimum=2, doc="servers in the cluster")
     commands = Param(1, minimum=1, doc="different commands that clients send")
     max_term = Bound(2, minimum=1, doc="no election starts beyond this term")
@@ -58,7 +61,7 @@ class RaftPaper(Model):
     Entry = Record(term=Int(1, max_term), command=Command)
     Log = Seq(Entry, max_log)
 
-    # Persistent state on all servers
+    # Persistent state on all servers. `restart` keeps it, and `durable` makes an injected crash keep it too.
     current_term = Map(Server, Term, init=0, durable=True)
     voted_for = Map(Server, Server | None, init=None, durable=True)
     log = Map(Server, Log, init=[], durable=True)
@@ -68,20 +71,17 @@ class RaftPaper(Model):
     votes = Map(Server, Set(Server), init=set())
     next_index = Map(Server, Map(Server, Int(1, max_log + 1)), init=1)
     match_index = Map(Server, Map(Server, Index), init=0)
-
-    # Figure 3 is about whole executions, so its properties read a record of the past. No server reads it.
-    Election = Record(leader=Server, term=Term)
-    Commit = Record(index=Index, entry=Entry, term=Term)
-    elected = Set(Election, init=set())
-    committed = Set(Commit, init=set())
+    # The winners of each term. Only the lemmas read them, so searches omit them.
+    elected = History(Map(Term, Set(Server), init=set()))
 
     RequestVote = Message(src=Server, dst=Server, term=Term, last_log_index=Index, last_log_term=Term)
     VoteReply = Message(src=Server, dst=Server, term=Term, vote_granted=Bool())
     AppendEntries = Message(
         src=Server, dst=Server, term=Term, prev_log_index=Index, prev_log_term=Term, entries=Log, leader_commit=Index
     )
-    # The paper's RPC layer pairs a reply with its request. Here, the reply names the last index that matches.
+    # The paper's RPC layer pairs a reply with its request. Here, a success names the last index that matches.
     AppendReply = Message(src=Server, dst=Server, term=Term, success=Bool(), match_index=Index)
+    # A sent message can be received at any later time, more than once or never.
     network = Network(RequestVote, VoteReply, AppendEntries, AppendReply)
 
     lemmas = LEMMAS
@@ -89,7 +89,7 @@ class RaftPaper(Model):
     # -- All servers
 
     def term_at(self, i, index):
-        """Return the term of the entry at `index` in the log of i, or 0 for index 0."""
+        """Return the term of the entry at `index` in the log of i. Indexes start at 1, and 0 has term 0."""
         return self.log[i][index - 1].term if index > 0 else 0
 
     def update_term(self, i, term):
@@ -99,15 +99,9 @@ class RaftPaper(Model):
             self.voted_for[i] = None
             self.role[i] = self.Role.FOLLOWER
 
-    def commit_through(self, i, last):
-        """Raise commitIndex to `last`, and apply the new entries to the state machine at once (5.3)."""
-        for index in range(self.commit_index[i] + 1, last + 1):
-            self.committed.add(self.Commit(index, self.log[i][index - 1], self.current_term[i]))
-        self.commit_index[i] = max(self.commit_index[i], last)
-
     @action(i=Server)
     def restart(self, i):
-        """A server restarts as a follower (5.2). An election reinitializes the state of candidates and leaders."""
+        """A server restarts as a follower (5.2). Its other volatile state is reinitialized before its next use."""
         require(self.restarts)
         self.role[i] = self.Role.FOLLOWER
         self.commit_index[i] = 0
@@ -158,7 +152,7 @@ class RaftPaper(Model):
             self.role[i] = self.Role.LEADER
             self.next_index[i] = dict.fromkeys(self.Server, len(self.log[i]) + 1)
             self.match_index[i] = dict.fromkeys(self.Server, 0)
-            self.elected.add(self.Election(i, self.current_term[i]))
+            self.elected[self.current_term[i]].add(i)
 
     # -- Log replication
 
@@ -192,7 +186,8 @@ class RaftPaper(Model):
             return
         self.append_new_entries(m)
         last_new = m.prev_log_index + len(m.entries)
-        self.commit_through(i, min(m.leader_commit, last_new))
+        # commitIndex "increases monotonically", even if a request ends before it.
+        self.commit_index[i] = max(self.commit_index[i], min(m.leader_commit, last_new))
         self.network.send(self.AppendReply(i, m.src, self.current_term[i], success=True, match_index=last_new))
 
     def has_previous_entry(self, m):
@@ -208,7 +203,7 @@ class RaftPaper(Model):
 
     @receive(AppendReply)
     def on_append_reply(self, m):
-        """A leader records a follower's progress, or steps back one entry after an inconsistency (5.3)."""
+        """A leader records a follower's progress, or steps back one entry after any rejection (5.3)."""
         i, j = m.dst, m.src
         self.update_term(i, m.term)
         if self.role[i] != self.Role.LEADER or m.term < self.current_term[i]:
@@ -225,7 +220,7 @@ class RaftPaper(Model):
         for n in range(self.commit_index[i] + 1, len(self.log[i]) + 1):
             replicas = {j for j in self.Server if j == i or self.match_index[i][j] >= n}
             if len(replicas) >= self.majority and self.may_count_replicas(i, n):
-                self.commit_through(i, n)
+                self.commit_index[i] = n
 
     def may_count_replicas(self, i, n):
         """Return whether entry n is of the current term. Figure 8 shows why older ones do not count (5.4.2)."""
@@ -233,22 +228,31 @@ class RaftPaper(Model):
 
     # -- The properties of Figure 3
 
+    def leaders(self):
+        """Return the servers that are leaders, of any term."""
+        return {i for i in self.Server if self.role[i] == self.Role.LEADER}
+
+    def share_prefix(self, i, j, index):
+        """Return whether the logs of i and j are identical up to an index."""
+        return self.log[i][:index] == self.log[j][:index]
+
     @invariant
     def election_safety(self):
-        """At most one leader is elected in a term (5.2)."""
-        return all(a.leader == b.leader for a in self.elected for b in self.elected if a.term == b.term)
+        """A term has at most one leader (5.2). The lemma `one_winner_per_term` also rules out successive ones."""
+        return all(
+            i == j or self.current_term[i] != self.current_term[j] for i in self.leaders() for j in self.leaders()
+        )
 
     @step_invariant
-    def leader_append_only(self, new):
-        """A leader never overwrites or deletes an entry of its log (5.3)."""
-        leaders = {i for i in self.Server if self.role[i] == new.role[i] == self.Role.LEADER}
-        return all(new.log[i][: len(self.log[i])] == self.log[i] for i in leaders)
+    def leader_append_only(self, after):
+        """No step of a leader overwrites or deletes an entry of its log (5.3)."""
+        return all(after.log[i][: len(self.log[i])] == self.log[i] for i in self.leaders() & after.leaders())
 
     @invariant
     def log_matching(self):
         """Two logs that have an entry with the same index and term are identical up to that entry (5.3)."""
         return all(
-            self.log[i][: k + 1] == self.log[j][: k + 1]
+            self.share_prefix(i, j, k + 1)
             for i in self.Server
             for j in self.Server
             for k in range(min(len(self.log[i]), len(self.log[j])))
@@ -257,20 +261,24 @@ class RaftPaper(Model):
 
     @invariant
     def leader_completeness(self):
-        """An entry that is committed in a term is in the log of every leader of a higher term (5.4)."""
+        """A leader has every entry that a server of its term or of an earlier one has committed (5.4)."""
         return all(
-            self.log[i][c.index - 1 : c.index] == [c.entry]
-            for c in self.committed
-            for i in self.Server
-            if self.role[i] == self.Role.LEADER and self.current_term[i] > c.term
+            self.share_prefix(i, j, self.commit_index[j])
+            for i in self.leaders()
+            for j in self.Server
+            if self.current_term[j] <= self.current_term[i]
         )
 
     @invariant
     def state_machine_safety(self):
-        """No two servers ever apply different entries at the same index (5.4.3)."""
-        return all(a.entry == b.entry for a in self.committed for b in self.committed if a.index == b.index)
+        """No two servers apply different entries at an index. Each applies its log up to commitIndex (5.4.3)."""
+        return all(
+            self.share_prefix(i, j, min(self.commit_index[i], self.commit_index[j]))
+            for i in self.Server
+            for j in self.Server
+        )
 
     @reachable
     def all_servers_commit(self):
-        """Every server commits a full log, so the other properties are not vacuous (5.3)."""
+        """In some run, every server commits a full log (5.3)."""
         return all(self.commit_index[i] == self.max_log for i in self.Server)

@@ -8,7 +8,9 @@ from quorate import (
     Bound,
     Int,
     Map,
+    Message,
     Model,
+    Network,
     Node,
     Option,
     Param,
@@ -362,3 +364,26 @@ def test_version_variable_is_rejected_at_its_declaration():
     with pytest.raises(LoadError) as refusal:
         proved(Terms, for_any=["workers"])
     assert [error.span.source_line().split()[0] for error in refusal.value.diagnostics] == ["term"]
+
+
+class SendsLists(Lock):
+    length = Param(2, minimum=1)
+    Batch = Message(items=Seq(Bool(), length))
+    network = Network(Batch)
+
+    @action
+    def send(self):
+        self.network.send(self.Batch([True]))
+
+
+class SendsLongLists(SendsLists):
+    def send(self):
+        self.network.send(self.Batch([True, True]))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("model", "may_fail"), [(SendsLists, False), (SendsLongLists, True)])
+def test_a_network_without_a_capacity_can_overflow_only_within_a_message(model, may_fail):
+    result = proved(model, for_any=["workers", "length"])
+    assert result.unbounded
+    assert bool(result.possible_failures) == may_fail
