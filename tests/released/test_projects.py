@@ -33,6 +33,7 @@ def test_known_releases_are_recorded():
         "1.2.0",
         "1.3.0",
         "1.4.0",
+        "1.5.0",
     }
 
 
