@@ -1,4 +1,4 @@
-"""How far users' first drafts get: they run, compile, keep their symmetry and are proved. See benchmarks/README.md."""
+"""How far model-written drafts get: they run, compile, keep their symmetry and are proved."""
 
 from __future__ import annotations
 

@@ -88,12 +88,14 @@ def _searched(searches: Sequence[SuiteCheck]) -> str:
 
 
 def _proved(proofs: Sequence[SuiteCheck]) -> str:
-    """Name the proved properties, the highlighted ones first."""
+    """Name the proved properties, the highlighted ones first, and the numbers that every proof fixes."""
     names = list(dict.fromkeys(name for check in proofs for name in check.properties or _invariants(check)))
     names.sort(key=lambda name: name not in proofs[0].origin.highlight)
     named = [f"`{name}`" for name in names]
     if len(named) > MAX_NAMED_PROPERTIES:
         named[MAX_NAMED_PROPERTIES - 1 :] = [f"{len(named) - MAX_NAMED_PROPERTIES + 1} more"]
+    values = [{item for item in check.parameters.items() if str(item[1]).isdigit()} for check in proofs]
+    named += [f"with `{name}={value}`" for name, value in sorted(set.intersection(*values or [set()]))]
     return ", ".join(named) or "–"
 
 

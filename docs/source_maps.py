@@ -48,7 +48,7 @@ def _files_of(properties: Iterable[Property]) -> list[Path]:
 
 
 def _links(paths: list[Path], start: Path) -> str:
-    return ", ".join(f"[{path.name}]({Path(os.path.relpath(path, start)).as_posix()})" for path in paths) or "–"
+    return ", ".join(f"[`{path.name}`]({Path(os.path.relpath(path, start)).as_posix()})" for path in paths) or "–"
 
 
 if __name__ == "__main__":

@@ -27,13 +27,13 @@ NEEDED = ("jinja2", "markupsafe")
 UNUSED_TOOLS = ("mutation", "suite", "diff", "simulate")
 UNUSED_EXTENSIONS = ("agents", "conformance", "logs", "probabilistic", "receipt", "repair")
 LEFT_OUT = (
-    *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "disk_search", "hunt", "reduce")),
+    *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "compatibility", "disk_search", "hunt", "reduce")),
     *(f"quorate_reports/commands/{name}" for name in (*UNUSED_TOOLS, "new", "show", "examples")),
     *(f"{package}/extensions/{name}" for package in ("quorate", "quorate_reports") for name in UNUSED_EXTENSIONS),
     *(f"jinja2/{name}.py" for name in ("constants", "ext", "meta", "nativetypes", "sandbox")),
     "quorate/compiler/diagnostics/errors_page.py",
     # Only native code compacts states, follows chains and runs the covering search.
-    *("quorate/codegen/native", "quorate/search/cover"),
+    *("quorate/codegen/native", "quorate/search/cover", "quorate_models/raft_paper", "quorate_invariants/raft_paper"),
     *(f"quorate/analyses/check/{name}/" for name in ("auto", "cover", "size_advice")),
     *(f"quorate/search/{name}.py" for name in ("compact_set", "compact_set_codegen", "compacting_search")),
     *(f"quorate/search/chains/{name}.py" for name in ("chain_search", "chain_thread", "split_codegen")),

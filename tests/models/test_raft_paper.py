@@ -8,8 +8,9 @@ from pathlib import PurePosixPath
 
 import pytest
 
+from quorate import check
 from quorate.data.errors import Exit
-from quorate_models.raft_paper import RaftPaper
+from quorate_models.raft_paper import RaftPaper, VotesForOutdatedLog
 from quorate_reports.commands.check.options import CheckOptions
 from quorate_reports.commands.check.strategy import chosen_strategy
 from quorate_reports.commands.new.protocol_copy import protocol_files
@@ -33,9 +34,15 @@ def test_five_servers_are_verified_as_the_readme_says(tmp_path):
     assert report["answer"] == "verified"
 
 
+def test_state_machine_safety_can_fail():
+    """Every broken variant violates another property first."""
+    model = VotesForOutdatedLog(max_log=1, restarts=False)
+    assert check(model, properties=["state_machine_safety"], strategy="cover").exit_code == Exit.SAFETY
+
+
 def test_a_copy_keeps_its_proof_as_a_big_check():
     checks = tomllib.loads(protocol_files("raft-paper")[PurePosixPath("quorate.toml")])["check"]
-    assert [check["size"] for check in checks if check.get("engine") == "prove"] == ["big"]
+    assert [entry["size"] for entry in checks if entry.get("engine") == "prove"] == ["big"]
 
 
 @pytest.mark.full

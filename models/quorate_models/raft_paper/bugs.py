@@ -70,7 +70,7 @@ class TruncatesWithoutConflict(RaftPaper):
     expected = violates(
         "leader_completeness",
         found_at={"max_term": 2, "max_log": 1, "restarts": False},
-        hidden_at={"max_term": 1, "max_log": 1},
+        hidden_at={"max_term": 2, "max_log": 0},
     )
 
     def append_new_entries(self, m):
