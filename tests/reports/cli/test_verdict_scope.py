@@ -198,7 +198,7 @@ def test_a_number_that_changes_the_states_changes_the_scope(quorate, seed, style
 
     def run(values):
         out = quorate("check", generate(styles, count_style, values), "--no-z3", "-v").out
-        [scope] = re.findall(r"(?m)^fixed .*\n(?: {8}.*\n)*", out)
+        [scope] = re.findall(r"(?m)^given .*\n(?: {8}.*\n)*", out)
         return re.findall(r"([\d,]+) distinct state", out)[0], scope
 
     values = {"A": 2, "B": 3, "Server": 2}
