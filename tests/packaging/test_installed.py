@@ -33,6 +33,7 @@ SHIPPED = [
     "raft-membership",
     "raft-progress",
     "raft-reads",
+    "raft-paper",
     "raft-prevote",
     "raft-tla",
     "gossip",
