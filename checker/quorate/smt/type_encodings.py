@@ -282,7 +282,7 @@ class BitSetEncoder(TupleEncoder):
         return tuple(rank in ranks for rank in range(len(self.parts)))
 
     def fresh(self, symbols: SymbolFactory, label: str) -> Value:
-        if len(self.parts) > MAX_ELEMENTS:
+        if is_oversized_set(self.kind):
             raise CannotEncode(f"the set {label} has too many possible elements")
         return tuple(symbols.fresh_bool(f"{label}{{{rank}}}") for rank in range(len(self.parts)))
 
@@ -446,6 +446,11 @@ def encoder_for(kind: Type) -> TypeEncoder:
     if type(kind) not in ENCODER_FACTORIES:
         raise CannotEncode(f"unsupported type {kind.describe()}")
     return ENCODER_FACTORIES[type(kind)](kind)
+
+
+def is_oversized_set(kind: Type) -> bool:
+    """Return True for a set that would need too many Booleans, such as a large network without a capacity."""
+    return isinstance(kind, SetType) and kind.has_bits and kind.element.cardinality > MAX_ELEMENTS
 
 
 def reject_version_types(kind: Type) -> None:

@@ -31,6 +31,8 @@ class InstanceProof:
     gaps: tuple[ProofGap, ...] = ()
     failed: FailedProof | None = None
     complete_search: CompleteSearch | None = None
+    is_too_large: bool = False
+    """True if no induction was tried, because the instance has too many possible messages."""
 
     def without_proofs(self, why: InconclusiveReason) -> InstanceProof:
         """Return only the goals, none of them proved. A violation stands, because Python has replayed it."""
