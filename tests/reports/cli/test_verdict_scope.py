@@ -85,6 +85,7 @@ def test_many_limits_take_two_lines_and_keep_the_nodes(quorate):
     [
         ("check", "2", ["2 servers"]),
         ("prove", "2", ["2 servers"]),
+        ("simulate --seed 1", "2", ["2 servers"]),
         ("check", "n + 1", ["3 servers"]),
         ("check", "n", []),
         ("check -p Server=3", "2", []),

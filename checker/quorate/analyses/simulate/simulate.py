@@ -20,6 +20,7 @@ from quorate.data.reasons.inconclusive import NeedsExhaustiveSearch, OnlySimulat
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Walks
 from quorate.data.verdict import Inconclusive
 from quorate.host.interrupt import stop_signal
+from quorate.language.inspection.scope_limits import instance_scope
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -109,7 +110,8 @@ def simulate(
         with closing(search):
             result = _walk(search, build, chosen, starts, compile_seconds)
         seconds = replace(result.seconds, total=time.perf_counter() - started)
-        result = replace(result, properties=PropertyResults([*result.properties, *unchecked]), seconds=seconds)
+        outcomes = PropertyResults([*result.properties, *unchecked])
+        result = replace(result, properties=outcomes, seconds=seconds, scope=instance_scope(build.model))
         return result if scenario is None else scenario.translate_result(result)
 
 
