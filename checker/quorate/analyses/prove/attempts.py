@@ -32,7 +32,7 @@ class InstanceProof:
     failed: FailedProof | None = None
     complete_search: CompleteSearch | None = None
     is_too_large: bool = False
-    """True if no induction was tried, because the instance has too many possible messages."""
+    """True if no induction was tried, because a set or a network has too many possible elements."""
 
     def without_proofs(self, why: InconclusiveReason) -> InstanceProof:
         """Return only the goals, none of them proved. A violation stands, because Python has replayed it."""

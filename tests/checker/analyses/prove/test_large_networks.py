@@ -44,6 +44,12 @@ class Journal(Announcements):
             self.checksum = (2 * self.checksum + entry) % 10
 
 
+class Unsearchable(Announcements):
+    @action(first=Int(0, 2_000), second=Int(0, 2_000))
+    def guess(self, first, second):
+        self.heard = max(first, second)
+
+
 def verdicts(result):
     return {item.name: item.verdict.name for item in result.properties}
 
@@ -58,10 +64,15 @@ def test_a_search_refutes_the_goals_without_a_parameterized_proof(for_any, expec
 def test_a_false_goal_is_undecided_without_a_search():
     result = prove(Announcements, explore_time=0, workers=1)
     assert verdicts(result)["nothing_is_heard"] == "inconclusive"
-    assert "too many possible messages" in result.verdict.reason
+    assert "too many possible elements" in result.verdict.reason
 
 
 def test_a_refused_loop_is_retried_at_a_fixed_length():
     result = prove(Journal, without=["nothing_is_heard"], for_any=["servers", "length"], workers=1)
     assert result.verdict.name == "proved"
     assert result.unbounded == ("servers",)
+
+
+def test_a_model_that_cannot_be_searched_keeps_its_parameterized_proofs():
+    result = prove(Unsearchable, for_any=["servers"], workers=1)
+    assert verdicts(result) == {"only_seven_is_sent": "proved", "nothing_is_heard": "inconclusive"}
