@@ -106,6 +106,12 @@ def test_a_suite_does_not_use_the_name_of_a_number_as_a_noun(quorate, name, noun
     assert f"holds on 2 {noun} " in flat(quorate("test"))
 
 
+@pytest.mark.slow
+def test_a_scenario_adds_no_limit_to_a_simulation():
+    model = find_model(write(TERMS))()
+    assert api.simulate(model, along="time_out, ...", walks=5, seed=1).scope.limits == fixed_limits(model)
+
+
 def test_a_limit_names_the_part_that_it_applies_to():
     source = """
 class Parts(Model):

@@ -81,6 +81,7 @@ def simulate(
     seed = random.randrange(SEED_RANGE) if seed is None else seed
     chosen = select_properties(build.model, properties, temporal=False)
     unchecked = _unchecked_properties(build.model) if chosen and properties is None else []
+    scope = instance_scope(build.model)
     scenario = None if along is None else ScenarioRestriction(build.model, along, at_end=chosen)
     if scenario is not None:
         build, chosen = ModelBuild(scenario.model, cache_dir), (*scenario.end_checks, *scenario.goals)
@@ -111,7 +112,7 @@ def simulate(
             result = _walk(search, build, chosen, starts, compile_seconds)
         seconds = replace(result.seconds, total=time.perf_counter() - started)
         outcomes = PropertyResults([*result.properties, *unchecked])
-        result = replace(result, properties=outcomes, seconds=seconds, scope=instance_scope(build.model))
+        result = replace(result, properties=outcomes, seconds=seconds, scope=scope)
         return result if scenario is None else scenario.translate_result(result)
 
 
