@@ -101,6 +101,15 @@ def check():
 
 
 @step
+def cover():
+    search = ["check", "raft-paper", "-p", "max_log=1", "-p", "restarts=false", "--no-z3"]
+    result = report(*search, "--strategy", "cover")
+    same((result["verdict"], result["covering"]["stored"]), ("holds within bounds", 723))
+    # The exact search does not finish, so the other engines get their turns.
+    assert "Covering search" in quorate(*search)
+
+
+@step
 def text():
     result = report("check", COUNTER, code=SAFETY)
     same(result["coverage"][0]["place"]["path"], "my models/counter.py")
