@@ -15,3 +15,5 @@ myst_heading_anchors = 3
 exclude_patterns = ["architecture.md", "decisions"]
 html_copy_source = False
 html_search_scorer = str(Path(__file__).with_name("search_scorer.js"))
+html_static_path = ["site.css"]
+html_css_files = ["site.css"]

@@ -12,6 +12,7 @@ from quorate import check
 from quorate.data.verdict import Violated
 from quorate.language.loading.finder import find_variants, load_installed_models
 from quorate.language.model import Model
+from quorate.language.params import constant_to_data
 from quorate_models.gossip import Convergence
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
@@ -69,7 +70,8 @@ def page_text() -> str:
     for name, variant in broken_variants():
         assert variant.expected is not None
         link = f"[`{name}:{variant.__name__}`]({picture_name(name, variant)})"
-        parameters = format_parameters({key: str(value) for key, value in variant.expected.found_at.items()})
+        found_at = variant.expected.found_at
+        parameters = format_parameters({key: constant_to_data(value) for key, value in found_at.items()})
         rows.append(f"| {link} | {parameters} | `{variant.expected.property}` |\n")
     return HEAD + "".join(rows) + TAIL
 
