@@ -97,11 +97,13 @@ LOCAL_STEP = """
     @action(w=Worker)
     def finish(self, w):"""
 HANDLER = """
+    asked = Set(Worker, init=set())
     Finish = Message(dst=Worker)
     network = Network(Finish)
 
     @action(w=Worker)
     def request(self, w):
+        self.asked.add(w)
         self.network.send(self.Finish(dst=w))
 
     @receive(Finish)
@@ -127,11 +129,16 @@ def write_workers(tmp_path, monkeypatch):
 @pytest.mark.parametrize("command", [["prove", "workers.py"], ["test"]], ids=["prove", "test"])
 @pytest.mark.parametrize(
     ("edit", "code"),
-    [({}, Exit.HOLDS), ({"invariant": ONE_IS_DONE}, Exit.SAFETY), ({"assertion": ONE_IS_DONE}, Exit.ASSERTION)],
-    ids=["proof", "invariant", "failing_step"],
+    [
+        ({}, Exit.HOLDS),
+        ({"invariant": "self.done <= self.asked"}, Exit.HOLDS),
+        ({"invariant": ONE_IS_DONE}, Exit.SAFETY),
+        ({"assertion": ONE_IS_DONE}, Exit.ASSERTION),
+    ],
+    ids=["proof", "inferred_lemma", "invariant", "failing_step"],
 )
 def test_a_false_lemma_hides_no_verdict(quorate, write_workers, command, edit, code):
-    """A proof that used a false lemma ended at once, although it does not need the lemma, or the model has a bug."""
+    """The proof may not need the lemma, inference may replace it, or the model may have a bug."""
     write_workers(HANDLER, **edit)
     assert quorate(*command, "--workers", 1).code == code
 
