@@ -1,17 +1,22 @@
-"""What the searches of all strategies have in common: their options, limits, clock and findings."""
+"""The interface of all searches, with their common options, limits, clock and findings."""
 
 from __future__ import annotations
 
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, ClassVar
 
 from quorate.codegen.kernel import Kernel
+from quorate.data.covering import Covering
 from quorate.data.errors import Span
-from quorate.data.results import Progress, PropertyResult, Symmetry
+from quorate.data.results import Counted, Progress, PropertyResult, Symmetry
 from quorate.search.expander import Expander
 from quorate.search.options import SearchOptions
-from quorate.search.results import CoveredStates, ExploredSpace, SearchStats
+from quorate.search.results import SearchStats
+
+if TYPE_CHECKING:
+    from quorate.search.symmetry.canonical import Canonicalizer
 
 PROGRESS_SECONDS = 0.25
 LONG_SEARCH_SECONDS = 0.3
@@ -19,12 +24,13 @@ LONG_SEARCH_SECONDS = 0.3
 
 
 class SearchEngine(ABC):
-    """A search from packed `initial` states, which implements `SearchOutcome`. Call `run` once, and then `close`.
+    """A search from packed `initial` states. Call `run` once, and then `close`.
 
     `dropped` counts the initial states that each constraint rejected. `on_long_search` is called once in a long search,
     while no other thread runs. `compile_seconds` is excluded from the search time.
     """
 
+    counted: ClassVar[Counted]
     stats: SearchStats
     expander: Expander
 
@@ -60,8 +66,8 @@ class SearchEngine(ABC):
 
     @property
     @abstractmethod
-    def reached(self) -> ExploredSpace | CoveredStates:
-        """The states themselves, or else a summary of those that cover them."""
+    def state_count(self) -> int:
+        """The number of states discovered so far, of the kind that `counted` names."""
 
     @property
     @abstractmethod
@@ -97,10 +103,41 @@ class SearchEngine(ABC):
         """Return whether the search has reached a state, or None if it cannot tell."""
 
     @abstractmethod
+    def has_only_one_state(self) -> bool:
+        """Return True if a complete search has shown that no step leaves the only initial state."""
+
+    @abstractmethod
     def progress(self, seconds: float) -> Progress: ...
 
     @abstractmethod
     def close(self) -> None: ...
+
+    # -- findings that only some searches have
+
+    @property
+    def exact(self) -> ExactSearch | None:
+        """This search, if it lists its states."""
+        return None
+
+    @property
+    def covering(self) -> Covering | None:
+        return None
+
+    @property
+    def levels(self) -> tuple[int, ...]:
+        """The number of states at each depth. The deepest level may be incomplete."""
+        return ()
+
+    @property
+    def coverage(self) -> list[int] | None:
+        """The condition coverage bits, in the word layout of `quorate.codegen.coverage`."""
+        return None
+
+    def digest(self) -> str | None:
+        """Return a hash of what the search has reached, in 16 hexadecimal digits."""
+        return None
+
+    # -- support for the subclasses
 
     def _new_stats(self) -> SearchStats:
         actions = len(self.kernel.system.actions)
@@ -122,7 +159,74 @@ class SearchEngine(ABC):
     def _is_long_running(self) -> bool:
         return time.process_time() - self.start_cpu_time >= LONG_SEARCH_SECONDS
 
+    def _should_optimize(self) -> bool:
+        """Return True once unoptimized code has run for as long as optimizing it would take. Whenever the search ends,
+        it has then cost at most about twice as much as with the better choice."""
+        seconds = time.process_time() - self.start_cpu_time
+        return self.kernel.code.quick and seconds >= max(LONG_SEARCH_SECONDS, self.kernel.optimize_seconds)
+
+    def _optimize_kernel(self) -> None:
+        start = time.perf_counter()
+        self.kernel.optimize()
+        self._exclude_compilation(time.perf_counter() - start)
+
     def _exclude_compilation(self, seconds: float) -> None:
         self.compile_seconds += seconds
         self.start_time += seconds
         self.last_report += seconds
+
+
+class ExactSearch(SearchEngine):
+    """A search that lists its states level by level, in memory or on disk.
+
+    With a `canonicalizer`, it stores one representative of each orbit, but still counts all members.
+    """
+
+    counted: ClassVar[Counted] = "all states"
+    canonicalizer: Canonicalizer | None
+
+    @property
+    @abstractmethod
+    def step_counts(self) -> list[int]:
+        """The number of steps that each action has taken so far."""
+
+    @abstractmethod
+    def state_arrays(self) -> Iterator[tuple[int, int]]:
+        """Yield the address and length of each array of packed states. One is valid until the next is requested."""
+
+    @abstractmethod
+    def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
+        """Return a mask, as state words, of the bits that vary across all states. With a `limit`, the mask may cover
+        only that many states."""
+
+    @abstractmethod
+    def sample_level(self, level: int, limit: int) -> list[tuple[int, ...]]:
+        """Return at most `limit` evenly spaced states of a level; -1 is the last level."""
+
+    @property
+    def exact(self) -> ExactSearch:
+        return self
+
+    @property
+    def state_count(self) -> int:
+        return sum(self.levels)
+
+    @property
+    def generated(self) -> int:
+        return self.stats.initial + sum(self.step_counts)
+
+    def has_only_one_state(self) -> bool:
+        return self.state_count == 1
+
+    def digest(self) -> str:
+        """Hash all discovered states, weighting each representative by the size of its orbit."""
+        # Imported lazily because it loads the code generator.
+        from quorate.search.state_digest import StateHasher
+
+        stored = self.state_count if self.symmetry is None else self.symmetry.kept
+        hasher = StateHasher(self.kernel.system.variables, self.kernel.cache_dir, stored)
+        total = 0
+        for address, count in self.state_arrays():
+            sizes = None if self.canonicalizer is None else self.canonicalizer.orbit_sizes_at(address, count)
+            total += hasher.sum_hashes(address, count, sizes)
+        return f"{total % 2**64:016x}"

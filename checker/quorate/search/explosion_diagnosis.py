@@ -14,7 +14,7 @@ from quorate.codegen.packing.layout import occupied_bits
 from quorate.data.results import Growth
 from quorate.language.model import Model
 from quorate.language.transform.generated_steps import step_label, variable_label
-from quorate.search.results import ExploredSpace
+from quorate.search.engine import ExactSearch
 
 STATES_PER_SAMPLE = 1_000
 SAMPLED_LEVELS = 8
@@ -22,7 +22,7 @@ EARLY_STATES = 10_000
 """Most variables take a second value within this many states."""
 
 
-def variable_growth(search: ExploredSpace) -> tuple[Growth, ...]:
+def variable_growth(search: ExactSearch) -> tuple[Growth, ...]:
     """Return each variable's number of distinct values by depth, starting with the variable that has the most. Values
     are counted in samples of evenly spaced levels, including the last."""
     last = max(0, len(search.levels) - 1)
@@ -37,14 +37,14 @@ def variable_growth(search: ExploredSpace) -> tuple[Growth, ...]:
     return tuple(sorted(rows, key=lambda row: -max(row.values)))
 
 
-def describe_widest_variable(search: ExploredSpace, model: Model | None = None) -> str:
+def describe_widest_variable(search: ExactSearch, model: Model | None = None) -> str:
     """Describe the variable with the most distinct values in a sample of the last BFS level."""
     sample = _sample_as_ints(search, -1)
     widest = max(_count_distinct_values(search, sample), key=lambda item: item[1])
     return f"{variable_label(model, widest[0])} takes {widest[1]:,} values in {len(sample):,} sampled states"
 
 
-def describe_busiest_action(search: ExploredSpace, model: Model | None = None) -> str | None:
+def describe_busiest_action(search: ExactSearch, model: Model | None = None) -> str | None:
     actions = search.kernel.system.actions
     steps = dict.fromkeys((action.name for action in actions), 0)
     for action, count in zip(actions, search.step_counts, strict=True):
@@ -55,7 +55,7 @@ def describe_busiest_action(search: ExploredSpace, model: Model | None = None) -
     return f"{step_label(model, name)} took {steps[name]:,} of the steps ({steps[name] / total:.0%})"
 
 
-def unchanged_variables(search: ExploredSpace) -> tuple[str, ...]:
+def unchanged_variables(search: ExactSearch) -> tuple[str, ...]:
     """Return the variables with the same value in all discovered states, or none if there is only one state."""
     if sum(search.levels) < 2:
         return ()
@@ -75,11 +75,11 @@ def _fields(kernel: Kernel) -> list[tuple[str, int, int]]:
     return [(name, offsets[name], (1 << occupied_bits(kind)) - 1) for name, kind in kernel.system.variables]
 
 
-def _count_distinct_values(search: ExploredSpace, sample: list[int]) -> list[tuple[str, int]]:
+def _count_distinct_values(search: ExactSearch, sample: list[int]) -> list[tuple[str, int]]:
     return [(name, len({state >> shift & mask for state in sample})) for name, shift, mask in _fields(search.kernel)]
 
 
-def _sample_as_ints(search: ExploredSpace, level: int) -> list[int]:
+def _sample_as_ints(search: ExactSearch, level: int) -> list[int]:
     # Test the depth first, because `levels` canonicalizes the whole queue.
     has_states = search.stats.depth or search.levels
     return list(map(join_words, search.sample_level(level, STATES_PER_SAMPLE))) if has_states else []

@@ -28,7 +28,8 @@ from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
 from quorate.language.transform.generated_steps import NO_LOCK_CYCLE
-from quorate.search.results import CoveredStates, SearchOutcome, Violation
+from quorate.search.engine import SearchEngine
+from quorate.search.results import Violation
 
 
 def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Property] = ()) -> Fault | None:
@@ -58,7 +59,7 @@ def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Pr
 def _find_step(
     model: Model,
     kernel: Kernel,
-    search: SearchOutcome,
+    search: SearchEngine,
     encode: Callable[[State], tuple[int, ...]],
     old: State,
     new: State,
@@ -75,7 +76,7 @@ def _find_step(
 class TraceReplayer:
     """A builder of traces for a search's violations and witnesses, which validates each one in CPython."""
 
-    def __init__(self, model: Model, kernel: Kernel, search: SearchOutcome, properties: Sequence[Property]) -> None:
+    def __init__(self, model: Model, kernel: Kernel, search: SearchEngine, properties: Sequence[Property]) -> None:
         self.model, self.kernel, self.search, self.properties = model, kernel, search, properties
         self.participants = Participants(model)
         # Each state of a path is in two steps, and the paths to witnesses overlap.
@@ -115,8 +116,8 @@ class TraceReplayer:
         views = [self.model._interpreter.at(path[-1])]
         if violation.is_step_invariant:
             assert violation.successor is not None
-            reached = self.search.reached
-            is_permuted = not isinstance(reached, CoveredStates) and reached.canonicalizer is not None
+            exact = self.search.exact
+            is_permuted = exact is not None and exact.canonicalizer is not None
             is_reduced = is_permuted or path[-1]._has_versions
             path.append(self._violating_successor(prop, path[-1]) if is_reduced else self.decode(violation.successor))
             views.append(self.model._interpreter.at(path[-1]))

@@ -6,6 +6,7 @@ import sys
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
+from typing import TypeGuard
 
 from quorate.compiler import ir
 from quorate.data.reasons.inconclusive import Interrupted, OutOfMemory, StoppedAtViolation
@@ -19,15 +20,17 @@ from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
 from quorate.language.types import NodeType
 from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.engine import SearchEngine
 from quorate.search.limits import StopAtLimit, limiting_steps, run_until_stopped
-from quorate.search.results import ExploredSpace
 
 CAN_BUILD_QUOTIENT = sys.platform != "emscripten"
 """False in a browser, whose substitute for NumPy has only one-dimensional arrays."""
 
 
-def can_check_temporal(search: ExploredSpace) -> bool:
-    """Return True if a search found states, and either finished or stopped at `max_states` or `max_depth`."""
+def can_check_temporal(search: SearchEngine) -> TypeGuard[BreadthFirstSearch]:
+    """Return True if a search has states in memory, and either finished or stopped at `max_states` or `max_depth`."""
+    if not isinstance(search, BreadthFirstSearch):
+        return False
     return (search.is_fully_expanded or search.is_at_limit) and bool(search.levels)
 
 

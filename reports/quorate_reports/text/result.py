@@ -85,7 +85,7 @@ def write_check_report(
                 write_trace_headline(page, trace)
             write_violation(page, trace, result.failing, result.scope.limits)
             _write_equivalent_instances(page, equivalent)
-        if result.walks is None and result.states.distinct:
+        if result.states.distinct:
             page.blank()
             _write_statistics_line(page, result)
         for line in reduction_lines(result):
@@ -153,7 +153,6 @@ def write_headline(page: TextPage, result: CheckResult) -> None:
 
 def format_headline(result: CheckResult) -> str:
     """Return the overall verdict of a check as one sentence."""
-    distinct = result.states.distinct
     match result.verdict:
         case Violated(trace):
             return trace_headline(trace)
@@ -164,8 +163,7 @@ def format_headline(result: CheckResult) -> str:
         case Inconclusive(reason) if result.walks is not None:
             has_own_reason = not isinstance(result.verdict.why, OnlySimulated)
             return f"No violation in {format_walks(result.walks)}" + f"; {printable(reason)}" * has_own_reason
-        case Inconclusive(reason) if result.states.depth and not distinct:
-            # Bounded model checking reports a depth but no state count.
+        case Inconclusive(reason) if result.counted == "no states" and result.states.depth:
             return f"No violation in runs of up to {pluralize(result.states.depth - 1, 'step')}; {printable(reason)}"
         case Inconclusive(reason):
             return f"Inconclusive after {_format_count(result)}: {printable(reason)}"
@@ -212,7 +210,14 @@ def _write_equivalent_instances(page: TextPage, traces: Sequence[Trace]) -> None
 
 
 def _format_count(result: CheckResult) -> str:
-    return pluralize(result.states.distinct, "stored state" if result.covering else "state")
+    return pluralize(result.states.distinct, "state" if result.has_exact_counts else "stored state")
+
+
+def _describe_count(result: CheckResult) -> str:
+    """Return the words that follow the count of a complete search, unless it is that of the reachable states."""
+    if not result.has_exact_counts:
+        return f" {'covers' if result.states.distinct == 1 else 'cover'} all reachable ones"
+    return " after reduction" if result.is_reduced else ""
 
 
 def _format_all_states(distinct: int) -> str:
@@ -230,9 +235,8 @@ def _vacuous_headline(result: CheckResult) -> str:
 
 def _success_headline(result: CheckResult) -> str:
     """Return the headline of a passing check. It mentions reachability properties only if there are no others."""
-    states = f"({pluralize(result.states.distinct, 'state')}{' after reduction' if result.is_reduced else ''})"
-    if result.covering is not None:
-        states = f"({_format_count(result)} {'covers' if result.states.distinct == 1 else 'cover'} all reachable ones)"
+    remark = _describe_count(result)
+    states = f"({_format_count(result)}{remark})"
     is_bounded = isinstance(result.verdict, HoldsWithinBounds)
     holding = [prop for prop in result.properties if prop.kind not in REACHABILITY_KINDS]
     if result.along is not None and not result.properties:
@@ -245,12 +249,7 @@ def _success_headline(result: CheckResult) -> str:
         scope = f"along these steps {states}"
     elif is_bounded:
         scope = f"within the bounds {states}"
-    elif (
-        result.is_reduced
-        or result.covering
-        or any(prop.kind in TEMPORAL_KINDS for prop in holding)
-        or (result.properties and not holding)
-    ):
+    elif remark or any(prop.kind in TEMPORAL_KINDS for prop in holding) or (result.properties and not holding):
         scope = states
     else:
         scope = f"in {_format_all_states(result.states.distinct)}"
@@ -283,7 +282,7 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
         # The details of `-v` list all limits.
         if not verbose:
             write_limits(page, result.scope.limits)
-        if result.walks is None:
+        if result.counted != "no states":
             _write_statistics_line(page, result)
     if result.blocked:
         page.blank()

@@ -29,7 +29,7 @@ def format_statistics(result: CheckResult) -> str:
     """Return TLC-style counts and the total time: `288 distinct states, 1,146 generated, depth 11, 52 ms`."""
     states = result.states
     queue = f", {states.left_on_queue:,} queued" if states.left_on_queue else ""
-    if result.covering is not None:
+    if not result.has_exact_counts:
         stored = f"{pluralize(states.distinct, 'state')} stored, {states.generated:,} generated{queue}"
         return f"Covering search: {stored}, {format_duration(result.seconds.total)}"
     return (
@@ -121,7 +121,7 @@ def _format_bounds_line(result: CheckResult, width: int) -> str:
     cuts = sorted((cut for cut in result.cuts if cut.count), key=lambda cut: -cut.count)
     if not cuts:
         return ""
-    steps = "steps" if result.covering else pluralize(sum(cut.count for cut in cuts), "step")
+    steps = pluralize(sum(cut.count for cut in cuts), "step") if result.has_exact_counts else "steps"
     prefix = f"Bounds: {steps} pruned by "
     conditions = [printable(" ".join(cut.condition.split())) for cut in cuts]
     names = list(dict.fromkeys(name for cut in cuts for name in _bound_names(cut, result)))

@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from quorate.analyses.check.recheck.budget import RecheckBudget
-from quorate.analyses.check.recheck.recheck import AUDIT_WORK, DEFAULT_WORK, WARNED_WORK, Counted, recheck
+from quorate.analyses.check.recheck.recheck import AUDIT_WORK, DEFAULT_WORK, WARNED_WORK, recheck
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 from quorate.data.results import CheckResult
@@ -19,9 +19,9 @@ from quorate.language.objects.constants import Constants
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.engine import SearchEngine
 from quorate.search.exploration import Exploration
 from quorate.search.options import SearchOptions
-from quorate.search.results import SearchOutcome
 
 
 def with_recheck(
@@ -29,9 +29,10 @@ def with_recheck(
     build: ModelBuild,
     selected: Sequence[Property],
     options: SearchOptions,
-    counted: Counted,
-    search: SearchOutcome | None,
+    search: SearchEngine | None,
     deadline: Deadline,
+    *,
+    is_partial: bool,
 ) -> CheckResult:
     """Attach the second opinion of plain Python. Raises InternalError if no warning explains a difference."""
     warned = build.model._object_findings.warned_actions
@@ -42,9 +43,9 @@ def with_recheck(
             build.model,
             selected,
             result,
-            counted,
             RecheckBudget(units, deadline),
             search=None if search is None else _KernelView(build, search),
+            is_partial=is_partial,
             warned=warned,
             find_lasso=lambda prop: _lasso_on_objects(build, prop, options),
         )
@@ -73,7 +74,7 @@ def _lasso_on_objects(build: ModelBuild, prop: Property, options: SearchOptions)
 class _KernelView:
     """The states and the machine code of a search, as `recheck.sampling.SearchView` describes them."""
 
-    def __init__(self, build: ModelBuild, search: SearchOutcome) -> None:
+    def __init__(self, build: ModelBuild, search: SearchEngine) -> None:
         self._search = search
         self._model = build.model
         self._variables = build.model._meta.variables

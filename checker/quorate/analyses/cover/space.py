@@ -35,7 +35,6 @@ from quorate.search.exploration import SearchRun
 from quorate.search.initial_states import InitialStates
 from quorate.search.limits import StopAtLimit, stop_verdict
 from quorate.search.options import SearchOptions
-from quorate.search.results import CoveredStates
 from quorate.search.symmetry.reduction import SymmetryFinder
 
 if TYPE_CHECKING:
@@ -60,6 +59,8 @@ class CoverRun(SearchRun["CoveredSpace"]):
 
 class CoveredSpace(SearchEngine):
     """A covering search of a model whose `kernel` has the `selected` properties. A state's id is that of a path."""
+
+    counted = "covering states"
 
     def __init__(
         self,
@@ -140,9 +141,9 @@ class CoveredSpace(SearchEngine):
         return min(max(WORK_PER_SLICE, self.cover.work // 16), 8 * WORK_PER_SLICE)
 
     def _prepare_turn(self) -> None:
-        self.limits.enforce(self.stored, 0, 0)
+        self.limits.enforce(self.state_count, 0, 0)
         if self.work > self.max_work:
-            raise StopAtLimit(LimitReached("states", self.stored))
+            raise StopAtLimit(LimitReached("states", self.state_count))
         if self.on_long_search is not None and self._is_long_running():
             callback: Callable[[], None] = self.on_long_search
             self.on_long_search = None
@@ -190,7 +191,7 @@ class CoveredSpace(SearchEngine):
         return self.complete is not None
 
     @property
-    def stored(self) -> int:
+    def state_count(self) -> int:
         return self.cover.engine.stored + (0 if self.liveness is None else len(self.liveness.search.runs.pool))
 
     @property
@@ -233,8 +234,10 @@ class CoveredSpace(SearchEngine):
 
     def progress(self, seconds: float) -> Progress:
         engine = self.cover.engine
-        counts = engine.depth, self.generated, self.stored, self.frontier_size
-        return Progress(*counts, seconds, self.stored / seconds, self.memory_bytes, covering_round=engine.round or 1)
+        counts = engine.depth, self.generated, self.state_count, self.frontier_size
+        return Progress(
+            *counts, seconds, self.state_count / seconds, self.memory_bytes, covering_round=engine.round or 1
+        )
 
     # -- results
 
@@ -259,7 +262,7 @@ class CoveredSpace(SearchEngine):
         if (finder := self.symmetry_finder) is None:
             return None
         names = tuple(node.describe() for node in self.nodes if self.cover.engine.stored)
-        return Symmetry(names, self.stored, finder.why_not, breaks=finder.breaks)
+        return Symmetry(names, self.state_count, finder.why_not, breaks=finder.breaks)
 
     def path_to(self, state_id: int) -> list[PackedState]:
         return list(self.traces.paths[state_id])
@@ -268,12 +271,12 @@ class CoveredSpace(SearchEngine):
         return False if self.complete is not None and not self.complete.covers(state) else None
 
     @property
-    def reached(self) -> CoveredStates:
+    def covering(self) -> Covering:
         engine = self.cover.engine
         plan = (self.complete or self.cover).layout.plan
-        covering = Covering(
-            stored=self.stored,
-            kept=self.stored - engine.stored + engine.store.kept,
+        return Covering(
+            stored=self.state_count,
+            kept=self.state_count - engine.stored + engine.store.kept,
             rounds=engine.round or 1,
             messages=tuple(map(plan.name, plan.channels)),
             exact_messages=tuple(plan.kept),
@@ -283,15 +286,15 @@ class CoveredSpace(SearchEngine):
             confirmed=self.confirmed + (self.liveness.confirmed if self.liveness else 0),
             is_shortest=self.traces.is_shortest and not self._violates_liveness,
         )
-        return CoveredStates(covering, self._has_only_one_state(), self._digest)
 
-    def _has_only_one_state(self) -> bool:
+    def has_only_one_state(self) -> bool:
         # The first message stands for none. A kernel may lack the slots for those of a single step.
         if len(self.initial) != 1 or any(len(search.engine.parts.messages) > 1 for search in self.searches):
             return False
         return not any(self.expander.successors(self.initial[0]))
 
-    def _digest(self) -> str | None:
+    def digest(self) -> str | None:
+        """Hash the values that the properties read. Return None unless the search is complete."""
         if self.complete is None or not (self.safety or self.liveness):
             return None
         from quorate.analyses.cover.digest import digest_observed_values

@@ -26,6 +26,7 @@ from quorate.host.deadline import Deadline
 from quorate.language.types import NodeType
 from quorate.search.batches import MIN_BATCH_CAPACITY
 from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.engine import ExactSearch
 from quorate.search.exploration import Exploration, FinishedSearch
 from quorate.search.limits import Limits, run_until_stopped
 from quorate.search.symmetry.permutations import symmetric_node_types
@@ -73,7 +74,7 @@ class DiskExploration:
             )
             self.bfs = self._create_bfs(config, executor)
             self.cleanup = cleanup.pop_all()
-        self.search: ExternalBFS | BreadthFirstSearch = self.bfs
+        self.search: ExactSearch = self.bfs
 
     def _open_directory(self) -> SearchDirectory:
         run, options = self.in_memory, self.in_memory.options

@@ -6,7 +6,7 @@ An executor builds each level from the previous one with the two tasks of `quora
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from concurrent.futures import Executor
 from dataclasses import replace
 from functools import reduce
@@ -35,7 +35,6 @@ from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.results import Progress
 from quorate.host.deadline import Deadline
 from quorate.search.batches import combine_counters
-from quorate.search.engine import LONG_SEARCH_SECONDS, PROGRESS_SECONDS
 from quorate.search.initial_states import InitialStates
 from quorate.search.limits import StopAtLimit
 from quorate.search.options import SearchOptions
@@ -61,16 +60,11 @@ class ExternalBFS(StoredLevels):
         config: TaskConfig,
         symmetry_finder: SymmetryFinder,
     ) -> None:
-        super().__init__(
-            kernel, first, options.limits, folder, TaskRunner(executor, self._check_limits), config, symmetry_finder
-        )
-        self.keep_going = options.keep_going
-        self.on_progress: Callable[[Progress], None] | None = None
-        self.interrupted = options.interrupted
-        self.on_long_search: Callable[[], None] = lambda: None
-        self.began = self.reported = self.checkpointed_at = time.perf_counter()
-        self.cpu_start = time.process_time()
-        self.seconds_before, self.count_before = self.checkpoint.seconds, self.count
+        runner = TaskRunner(executor, self._check_limits)
+        super().__init__(kernel, first, options, folder, runner, config, symmetry_finder)
+        self.checkpointed_at = self.start_time
+        self.seconds_before = self.checkpoint.seconds
+        self.count_before = self.state_count
         # For the current level: expanded states, transitions, new states, and new stored representatives.
         self.level_counts = [0, 0, 0, 0]
 
@@ -120,17 +114,21 @@ class ExternalBFS(StoredLevels):
 
     def _optimize_if_long(self) -> None:
         """Switch to optimized machine code once the search has run long enough to pay for compiling it."""
-        if self.config.quick and time.process_time() - self.cpu_start >= LONG_SEARCH_SECONDS:
-            self.on_long_search()
-            if self.kernel.can_optimize_within(self.limits.time_left(time.perf_counter() - self.began)):
+        if self.config.quick and self._is_long_running():
+            if self.on_long_search is not None:
+                self.on_long_search()
+            if self.kernel.can_optimize_within(self.limits.time_left(time.perf_counter() - self.start_time)):
                 self.config = replace(self.config, quick=False)
                 get_engine(self.config)
 
     def _save_checkpoint(self) -> None:
-        self.checkpoint.seconds = self.seconds_before + time.perf_counter() - self.began
+        self.checkpoint.seconds = self.seconds_before + time.perf_counter() - self.start_time
         self.folder.save_checkpoint(self.checkpoint)
         self.folder.remove_orphans(self.checkpoint)
         self.checkpointed_at = time.perf_counter()
+
+    def close(self) -> None:
+        """Do nothing, because the caller owns the folder and the executor."""
 
     # -- levels
 
@@ -252,17 +250,15 @@ class ExternalBFS(StoredLevels):
         if self.interrupted():
             raise KeyboardInterrupt
         self.folder.require_free_space()
-        counted = 0 if self.canonicalizer is None else self.count
+        counted = 0 if self.canonicalizer is None else self.state_count
         # Revalidation adds no states, so their limit does not apply to it.
         stored = self.symmetry.kept + self.level_counts[3] if self.folder.revalidate_from is None else 0
-        self.limits.enforce(stored, counted, now - self.began)
-        if self.on_progress is not None and now - self.reported >= PROGRESS_SECONDS:
-            self.reported = now
-            self.on_progress(self.progress(now - self.began))
+        self.limits.enforce(stored, counted, now - self.start_time)
+        self._report_progress()
 
     def progress(self, seconds: float) -> Progress:
         expanded, generated, new, _ = self.level_counts
-        count = self.count + new
+        count = self.state_count + new
         used, free = self.folder.disk_usage
         return Progress(
             depth=len(self.checkpoint.levels),

@@ -20,9 +20,10 @@ from quorate.data.results import Symmetry
 from quorate.host.memory import peak_memory
 from quorate.search.batches import ThreadCounters
 from quorate.search.bfs import BreadthFirstSearch
+from quorate.search.engine import ExactSearch
 from quorate.search.expander import Expander
 from quorate.search.initial_states import InitialStates
-from quorate.search.limits import Limits
+from quorate.search.options import SearchOptions
 from quorate.search.results import SearchStats
 from quorate.search.symmetry.canonical import Canonicalizer
 from quorate.search.symmetry.reduction import SymmetryFinder, concretize_path
@@ -34,20 +35,21 @@ MAX_SAMPLED_BLOCKS = 500
 """The maximum number of blocks that are read to sample the states of a level."""
 
 
-class StoredLevels:
-    """The completed BFS levels on disk. This class implements the `ExploredSpace` protocol."""
+class StoredLevels(ExactSearch):
+    """The completed BFS levels on disk."""
 
     def __init__(
         self,
         kernel: Kernel,
         first: InitialStates,
-        limits: Limits,
+        options: SearchOptions,
         folder: SearchDirectory,
         runner: TaskRunner,
         config: TaskConfig,
         symmetry_finder: SymmetryFinder,
     ) -> None:
-        self.kernel, self.first, self.initial, self.limits = kernel, first, first.states, limits
+        super().__init__(kernel, first.states, first.dropped, options)
+        self.first = first
         self.folder, self.runner, self.config, self.symmetry_finder = folder, runner, config, symmetry_finder
         self.expander = Expander(kernel, ArrayStateSource(get_engine(config)), [], 1)
         self.checkpoint = folder.load_checkpoint() or self.empty_checkpoint()
@@ -81,30 +83,15 @@ class StoredLevels:
         self.config = replace(self.config, symmetric=())
 
     @property
-    def reached(self) -> StoredLevels:
-        return self
-
-    @property
-    def canonicalizer(self) -> Canonicalizer | None:
+    def canonicalizer(self) -> Canonicalizer | None:  # type: ignore[override]
         return get_engine(self.config).canonical
 
     @property
-    def count(self) -> int:
-        """The number of states in all complete levels."""
-        return sum(self.levels)
-
-    @property
     def levels(self) -> tuple[int, ...]:
-        """The number of states found at each depth."""
         return tuple(sum(part.size for part in parts) for parts in self.checkpoint.levels)
 
     @property
-    def generated(self) -> int:
-        """The number of initial states and successors generated so far."""
-        return self.stats.initial + sum(self.step_counts)
-
-    @property
-    def stats(self) -> SearchStats:
+    def stats(self) -> SearchStats:  # type: ignore[override]
         """The statistics of the complete levels. Violations and witnesses are numbered as in `path_to`."""
         checkpoint, first = self.checkpoint, self.first
         counts, cuts, dropped, _ = checkpoint.counters
@@ -127,25 +114,18 @@ class StoredLevels:
 
     @property
     def step_counts(self) -> list[int]:
-        """The number of transitions that each action has taken so far."""
         return self.checkpoint.counters[0][1::2]
 
     @property
     def frontier_size(self) -> int:
-        return self.count - self.checkpoint.expanded
+        return self.state_count - self.checkpoint.expanded
 
     @property
     def is_fully_expanded(self) -> bool:
-        return self.checkpoint.expanded == self.count
-
-    @property
-    def is_at_limit(self) -> bool:
-        """True if the search has reached its depth limit."""
-        return self.limits.max_depth is not None and len(self.checkpoint.levels) >= self.limits.max_depth
+        return self.checkpoint.expanded == self.state_count
 
     @property
     def coverage(self) -> list[int]:
-        """The condition coverage bits, in the word layout of `quorate.codegen.coverage`."""
         action_words = self.checkpoint.counters[3]
         return [*action_words, *self.checkpoint.coverage[len(action_words) :]]
 
@@ -160,8 +140,7 @@ class StoredLevels:
         nodes = tuple(node.describe() for node in self.config.symmetric)
         return Symmetry(nodes, stored, self.symmetry_finder.why_not, breaks=self.symmetry_finder.breaks)
 
-    def varying_bits(self, _: int | None = None) -> tuple[int, ...]:
-        """Return a mask of the state bits that are not constant across all states."""
+    def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
         if self.canonicalizer is None:
             return tuple(self.checkpoint.variation)
         return self.canonicalizer.varying_bits(self.checkpoint.variation, self.checkpoint.levels[0][0].first)
@@ -191,7 +170,6 @@ class StoredLevels:
         return False
 
     def state_arrays(self) -> Iterator[tuple[int, int]]:
-        """Yield the address and state count of each stored block. An address is valid until the next iteration."""
         for parts in self.checkpoint.levels:
             for part in parts:
                 with self._open_segment(part) as file:

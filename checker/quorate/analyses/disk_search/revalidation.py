@@ -52,7 +52,7 @@ def revalidate_level(search: StoredLevels, level: int) -> None:
             name = search.kernel.system.properties[number].name
             raise _refusal(search, f"the earlier release evaluated {name} incorrectly at depth {level + 1}")
 
-    is_frontier = level == len(checkpoint.levels) - 1 and checkpoint.expanded < search.count
+    is_frontier = level == len(checkpoint.levels) - 1 and checkpoint.expanded < search.state_count
     if is_frontier:
         return
     if any(search.runner.run_all([(_has_failing_step, search.config, *block) for block in blocks])):

@@ -18,7 +18,7 @@ from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChi
 from quorate.language.loading.property_selection import non_temporal_properties, usable_lemmas
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.search.results import SearchOutcome
+from quorate.search.engine import SearchEngine
 
 if TYPE_CHECKING:
     from multiprocessing.connection import Connection
@@ -154,7 +154,7 @@ def _prove_each(build: ModelBuild, goals: Sequence[Property], names: Sequence[st
         yield name, Proof("unknown", why=HistoryMayFail()) if is_unsound else proof
 
 
-def attach_proofs(result: CheckResult, proofs: Mapping[str, Proof], model: Model, search: SearchOutcome) -> CheckResult:
+def attach_proofs(result: CheckResult, proofs: Mapping[str, Proof], model: Model, search: SearchEngine) -> CheckResult:
     """Add proofs to a search result: look up each CTI among the visited states, and upgrade inconclusive properties
     that z3 proved to *proved*."""
     if any(prop.kind == "fault" and isinstance(prop.verdict, Violated) for prop in result.properties):
@@ -178,7 +178,7 @@ def _discharge_assumptions(proof: Proof, *, was_pruned: bool) -> Proof:
     return dataclasses.replace(proof, bounds=proof.bounds if was_pruned else (), possible_failures=())
 
 
-def _attach_proof(prop: PropertyResult, proof: Proof | None, model: Model, search: SearchOutcome) -> PropertyResult:
+def _attach_proof(prop: PropertyResult, proof: Proof | None, model: Model, search: SearchEngine) -> PropertyResult:
     # No lemma can prove a violated property, so its CTI is of no use.
     if proof is None or isinstance(prop.verdict, Violated):
         return prop
@@ -189,7 +189,7 @@ def _attach_proof(prop: PropertyResult, proof: Proof | None, model: Model, searc
     return dataclasses.replace(prop, proof=proof, verdict=verdict)
 
 
-def _mark_reachability(cti: Induction, model: Model, search: SearchOutcome) -> Induction:
+def _mark_reachability(cti: Induction, model: Model, search: SearchEngine) -> Induction:
     pre_state = model._interpreter.state_from_data(dict(cti.trace.steps[0].state))
     reachable: bool | None = search.has_state(search.kernel.codec.encode(pre_state))
     bound = model._meta.late_bound

@@ -95,6 +95,7 @@ def bounded_check(
         # After Ctrl-C, do not compile a model that the solver process may not have got to.
         suspicions=() if interrupted_early else ModelBuild(model).object_warnings(),
         scope=instance_scope(model),
+        counted="no states",
     )
     return with_compiled_only_marks(result, model)
 

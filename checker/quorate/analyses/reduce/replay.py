@@ -16,8 +16,9 @@ from quorate.execution.native_run import Execution
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
+from quorate.search.engine import ExactSearch
 from quorate.search.replay import TraceReplayer, find_step_fault
-from quorate.search.results import ExploredSpace, Violation
+from quorate.search.results import Violation
 
 MAX_VISITS = 5_000
 """The number of states that one replay may visit while it backtracks."""
@@ -36,7 +37,7 @@ class FullModelReplayer(TraceReplayer):
     """
 
     def __init__(
-        self, model: Model, kernel: Kernel, search: ExploredSpace, properties: Sequence[Property], swept: Iterable[int]
+        self, model: Model, kernel: Kernel, search: ExactSearch, properties: Sequence[Property], swept: Iterable[int]
     ) -> None:
         super().__init__(model, kernel, search, properties)
         self._swept_bits = [0] * kernel.layout.words

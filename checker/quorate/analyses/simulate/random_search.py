@@ -16,13 +16,14 @@ from quorate.codegen.kernel import Kernel
 from quorate.compiler.ir_walk import write_set
 from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import UsageError
-from quorate.data.results import Walks
+from quorate.data.results import Progress, Walks
 from quorate.data.verdict import Inconclusive
 from quorate.host.interrupt import forbid_abort
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
-from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
-from quorate.search.engine import PROGRESS_SECONDS
+from quorate.search.batches import SingleStateSource
+from quorate.search.engine import SearchEngine
+from quorate.search.expander import Expander
 from quorate.search.explosion_diagnosis import constant_variables
 from quorate.search.limits import StopAtLimit, limiting_steps
 from quorate.search.options import SearchOptions
@@ -36,13 +37,15 @@ INTERPRETED_BLOCK_SIZE = 32
 """Few enough walks in lockstep for CPython to take them to their full depth within a short time limit."""
 
 
-class RandomWalkSearch(BreadthFirstSearch):
-    """Random walks behind the `BreadthFirstSearch` interface. The state store holds only the paths to be reported.
+class RandomWalkSearch(SearchEngine):
+    """Seeded random walks, which store only the paths to be reported. A state's id is that of a path.
 
     `stages` are the indices of `@reachable` properties to be satisfied in order. New walks start from each stage
     reached so far, which finds executions too deep for any single walk. `stage_actions` names the action that leads to
     each stage. It is rarely taken before its stage is due, because it may be enabled only once.
     """
+
+    counted = "no states"
 
     def __init__(
         self,
@@ -63,6 +66,11 @@ class RandomWalkSearch(BreadthFirstSearch):
             if value is not None and value < 1:
                 raise UsageError(f"{name} must be positive, not {value}")
         super().__init__(kernel, initial, dropped, options)
+        self.stats = self._new_stats()
+        # It only computes the successors of single states, for traces.
+        self.expander = Expander(kernel, SingleStateSource((0,) * kernel.layout.words), [], 1)
+        self.deadlock = options.deadlock
+        self.reported_paths: list[list[PackedState]] = []
         self.seed, self.depth, self.max_walks = seed, depth, walks
         self.first_walk = 0
         self.stages, self.stage_actions = stages, stage_actions
@@ -75,7 +83,6 @@ class RandomWalkSearch(BreadthFirstSearch):
         self.aborted: Inconclusive | None = None
         """The verdict if interpreted code had to be aborted."""
         self.tracer = self._make_walker()
-        self.on_walks: Callable[[Walks], None] = lambda walks: None
         self.shrink: Callable[[WalkFailure], WalkFailure] = lambda failure: failure
 
     def run(self) -> None:
@@ -88,16 +95,14 @@ class RandomWalkSearch(BreadthFirstSearch):
                     tally.witnesses[number] = self._store_path(self._path_to_event(block, event))
             if results.failure is not None:
                 failure = WalkFailure(self._path_to_event(block, results.failure), results.failure.violation)
-            now = time.perf_counter()
-            if now - self.last_report >= PROGRESS_SECONDS:
-                self.last_report = now
-                self.on_walks(self.walk_statistics(now - self.start_time))
+            self._report_progress()
             is_last = results.failure is not None or self.totals.walks == self.max_walks or self._should_stop()
             if self._should_optimize() and not is_last:
                 self._optimize_kernel()
         totals = self.totals
         tally.enabled, tally.generated = list(totals.counts[::2]), list(totals.counts[1::2])
         tally.cuts, tally.terminal = list(totals.cuts), totals.ended
+        tally.depth = totals.longest + 1
         tally.dropped = [before + now for before, now in zip(tally.dropped, totals.dropped, strict=True)]
         if failure is not None:
             forbid_abort()
@@ -174,15 +179,15 @@ class RandomWalkSearch(BreadthFirstSearch):
         return self.interrupted() or (limit is not None and time.perf_counter() - self.start_time >= limit)
 
     def _store_path(self, path: PackedPath) -> int:
-        """Insert the states of a path into the store and return the id of the last one."""
-        batch, state_id = self.expander.scratch_batch, NO_PARENT
-        for state in path:
-            batch.buffer[: batch.words] = list(state)
-            batch.origins[0] = state_id
-            batch.filter_duplicates(self.store, 1)
-            self._insert_batch(batch)
-            state_id = self.store.find(state)
-        return state_id
+        """Keep a path without its cycles, and return its id."""
+        first_positions: dict[PackedState, int] = {}
+        for position, state in enumerate(path):
+            first_positions.setdefault(state, position)
+        backwards = [path[-1]]
+        while position := first_positions[backwards[-1]]:
+            backwards.append(path[position - 1])
+        self.reported_paths.append(backwards[::-1])
+        return len(self.reported_paths) - 1
 
     # -- results, in the form of a search
 
@@ -212,10 +217,39 @@ class RandomWalkSearch(BreadthFirstSearch):
 
     @property
     def generated(self) -> int:
-        """The number of successors and initial states generated so far."""
         return self.stats.initial + sum(self.totals.counts[1::2])
 
     @property
     def coverage(self) -> list[int]:
-        """The condition coverage bits of all walks, packed into words as in `quorate.codegen.coverage`."""
         return list(self.totals.coverage)
+
+    @property
+    def state_count(self) -> int:
+        return 0
+
+    @property
+    def frontier_size(self) -> int:
+        return 0
+
+    @property
+    def memory_bytes(self) -> int:
+        return self.expander.memory_bytes
+
+    @property
+    def symmetry(self) -> None:
+        return None
+
+    def path_to(self, state_id: int) -> list[PackedState]:
+        return list(self.reported_paths[state_id])
+
+    def has_state(self, state: PackedState) -> None:
+        return None
+
+    def has_only_one_state(self) -> bool:
+        return self.is_fully_expanded and len(self.initial) == 1
+
+    def progress(self, seconds: float) -> Progress:
+        return Progress(self.totals.longest + 1, self.generated, 0, 0, seconds, 0.0, self.memory_bytes)
+
+    def close(self) -> None:
+        """Do nothing, because the walkers' threads end with `run`."""

@@ -17,7 +17,7 @@ from quorate.analyses.simulate.shrink import shrink_failure
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.compiler.ir_walk import has_assert
 from quorate.data.reasons.inconclusive import NeedsExhaustiveSearch, OnlySimulated
-from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Walks
+from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, Walks
 from quorate.data.verdict import Inconclusive
 from quorate.host.interrupt import stop_signal
 from quorate.language.inspection.scope_limits import instance_scope
@@ -109,7 +109,7 @@ def simulate(
             stage_actions=[] if scenario is None else [call.name for call in scenario.pattern.calls],
         )
         if on_progress is not None:
-            search.on_walks = on_progress
+            search.on_progress = lambda progress: on_progress(search.walk_statistics(progress.seconds))
         with closing(search):
             result = _walk(search, build, chosen, starts, compile_seconds)
         seconds = replace(result.seconds, total=time.perf_counter() - started)
@@ -134,9 +134,7 @@ def _walk(
     builder.with_advice = not search.interrupted()
     seconds = Seconds(0.0, 0.0, compiling + search.compile_seconds, stats.seconds)
     result = builder.build(seconds, deadlock=search.deadlock)
-    states = States(search.generated, 0, 0, stats.longest + 1, search.stats.terminal, result.states.cut)
-    unchanged = search.unchanged_variables(build.model)
-    return replace(result, states=states, walks=stats, unchanged=unchanged, growth=(), levels=())
+    return replace(result, walks=stats, unchanged=search.unchanged_variables(build.model))
 
 
 def _unchecked_properties(model: Model) -> list[PropertyResult]:

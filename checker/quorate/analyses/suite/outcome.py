@@ -233,7 +233,7 @@ def baseline_counts(result: CheckResult) -> BaselineCounts:
     return BaselineCounts(
         verdict=result.verdict.name,
         property=None if trace is None else trace.property or trace.kind,
-        steps=None if trace is None or result.covering else len(trace.steps) - 1,
+        steps=None if trace is None or not result.has_exact_counts else len(trace.steps) - 1,
         generated=states.generated,
         distinct=states.distinct,
         depth=states.depth,
@@ -246,7 +246,7 @@ def baseline_counts(result: CheckResult) -> BaselineCounts:
         coverage=coverage_warnings(result.coverage),
         labels=action_labels(result),
         conditional=tuple(item.name for item in result.properties if stopping_actions(item.verdict)),
-        is_reduced=bool(result.reductions or result.covering),
+        is_reduced=result.counted in ("reduced states", "covering states"),
         stopped_early=states.left_on_queue > 0 or (trace is not None and trace.kind not in TEMPORAL_KINDS),
     )
 

@@ -33,6 +33,8 @@ class ChainSearch(BreadthFirstSearch):
     is expanded, so an action or a bound that applies only in transient states is counted once.
     """
 
+    counted = "some transient states"
+
     def __init__(self, *arguments: Any, bound: LateBound, **options: Any) -> None:
         """The kernel must have been built `with_deliveries`."""
         self.bound = bound
@@ -103,6 +105,10 @@ class ChainSearch(BreadthFirstSearch):
     @cached_property
     def _bound_sites(self) -> list[int]:
         return [index for index, site in enumerate(self.kernel.system.sites) if site.span == self.bound.span]
+
+    def has_only_one_state(self) -> bool:
+        # The count omits transient states, but the varying bits include them.
+        return super().has_only_one_state() and not any(self.varying_bits())
 
     def varying_bits(self, limit: int | None = None) -> tuple[int, ...]:
         return tuple(old | new for old, new in zip(super().varying_bits(limit), self._transient_bits, strict=True))

@@ -12,12 +12,12 @@ from quorate.language.late_messages import LateBound
 from quorate.language.types import NetworkValue
 from quorate.search.batches import ExpanderThread
 from quorate.search.chains.stages import packed_network
-from quorate.search.results import ExploredSpace
+from quorate.search.engine import ExactSearch
 
 _ONLY_PRUNED = re.compile(bytes([StateFlags.PRUNED]))
 
 
-def find_stuck_network(search: ExploredSpace, bound: LateBound) -> NetworkValue | None:
+def find_stuck_network(search: ExactSearch, bound: LateBound) -> NetworkValue | None:
     """Return the network of a stored transient state that has pruned steps and no others, if there is one."""
     if bound.kind.loss:
         return None

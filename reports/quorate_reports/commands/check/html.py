@@ -210,7 +210,7 @@ def _statistics_rows(result: CheckResult) -> list[tuple[str, str, str]]:
     speed = f"{format_rate(states.distinct / seconds.explore)} distinct states/s" if seconds.explore > 0 else ""
     phases = {"load": seconds.load, "compile": seconds.compile, "explore": seconds.explore}
     times = ", ".join(f"{phase} {format_duration(duration)}" for phase, duration in phases.items())
-    if result.covering is not None:
+    if not result.has_exact_counts:
         return [
             ("stored states", f"{states.distinct:,}", "by the covering search; more states are reachable"),
             ("time", format_duration(seconds.total), times),

@@ -77,7 +77,7 @@ def suggest_next_steps(
             steps += [SuggestedCommand("simulate", simulate)] if can_simulate else []
             steps.append(SuggestedCommand("check along", constrained))
             is_temporal = any(prop.is_temporal for prop in selected_properties(model, options.only))
-            if cause == "memory" and not is_temporal and not result.is_interpreted and result.covering is None:
+            if cause == "memory" and not is_temporal and not result.is_interpreted and result.has_exact_counts:
                 steps.insert(0, _suggest_disk_search(options, params, "use disk", Path("levels")))
             return steps
     liveness = suggest_liveness(type(model), options.model)
@@ -125,7 +125,7 @@ def suggest_reduce(
     cause = result.verdict.cause if isinstance(result.verdict, Inconclusive) else None
     is_long = result.seconds.explore >= LONG_SEARCH_SECONDS
     is_excluded = options.reduce or options.deadlock or options.audit or options.coverage or options.along is not None
-    if is_excluded or result.covering or result.is_interpreted or result.trace is not None:
+    if is_excluded or not result.has_exact_counts or result.is_interpreted or result.trace is not None:
         return []
     if not (is_long or cause in ("states", "time", "memory")):
         return []

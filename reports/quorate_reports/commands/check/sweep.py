@@ -25,7 +25,7 @@ def write_sweep(page: TextPage, swept: Sequence[str], rows: Sequence[SweepRow], 
     page.line(_sweep_headline(results, len(rows)), hang=2)
     page.blank()
     names = list(dict.fromkeys(item.name for result in results for item in result.properties))
-    noun = "stored states" if any(result.covering for result in results) else "states"
+    noun = "states" if all(result.has_exact_counts for result in results) else "stored states"
     counts = [noun, *(["generated", "depth", "time"] if verbose else [])]
     table = [_table_row(values, result, names, verbose=verbose) for values, result in rows]
     header = [*swept, *counts, *map(printable, names)]

@@ -196,7 +196,7 @@ class Wrong(Model):
 def recheck_as_passed(model, result, **changes):
     passed = PropertyResults(dataclasses.replace(item, verdict=Holds()) for item in result.properties)
     forged = dataclasses.replace(result, properties=passed, **changes)
-    return recheck(model, model.model_properties(), forged, "all states", RecheckBudget(DEFAULT_WORK, Deadline()))
+    return recheck(model, model.model_properties(), forged, RecheckBudget(DEFAULT_WORK, Deadline()))
 
 
 @pytest.mark.parametrize("name", [prop.name for prop in Wrong.model_properties()])

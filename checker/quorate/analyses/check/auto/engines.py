@@ -71,11 +71,6 @@ class _WalkEngine(SideEngine):
         self._answer(item for item in (*declared, *implicit) if isinstance(item.verdict, Violated))
         self.close()
 
-    def close(self) -> None:
-        if self.is_running and "search" in vars(self):
-            self.search.close()
-        super().close()
-
 
 class _CycleEngine(SideEngine):
     method = "the partial graph"

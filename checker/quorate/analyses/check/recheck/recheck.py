@@ -7,7 +7,6 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import pairwise
-from typing import Literal
 
 from quorate.analyses.check.recheck.budget import CALL_COST, OutOfWork, RecheckBudget
 from quorate.analyses.check.recheck.sampling import SearchView, StateComparison, ViolationFound, disagree
@@ -44,28 +43,26 @@ FORECAST_SHARE = 0.7
 STEPS_PER_COVERING_LEVEL = 4
 """The typical number of steps that a covering search takes at once."""
 
-Counted = Literal["all states", "some transient states", "reduced states", "covering states", "a part"]
-"""What the count of a search includes. Only the last is the count of an incomplete search."""
-
 
 def recheck(
     model: Model,
     selected: Sequence[Property],
     result: CheckResult,
-    counted: Counted,
     budget: RecheckBudget,
     *,
     search: SearchView | None = None,
+    is_partial: bool = False,
     warned: Collection[str] = (),
     find_lasso: Callable[[Property], Trace | None] = lambda prop: None,
 ) -> CheckResult:
     """Return a result with its `recheck`, and with any violation that only plain Python has.
 
-    `warned` names the actions that may differ from compiled code. `find_lasso` returns the counterexample in plain
-    Python of a temporal property. Raises InternalError for a difference that no warning explains.
+    `is_partial` means that the search ended early. `warned` names the actions that may differ from compiled code.
+    `find_lasso` returns the counterexample in plain Python of a temporal property. Raises InternalError for a
+    difference that no warning explains.
     """
     start = time.perf_counter()
-    run = _RecheckRun(model, selected, result, counted, budget, search, warned)
+    run = _RecheckRun(model, selected, result, is_partial, budget, search, warned)
     is_complete = False
     violation: Trace | None = None
     unreached: list[str] = []
@@ -115,13 +112,14 @@ class _RecheckRun:
         model: Model,
         selected: Sequence[Property],
         result: CheckResult,
-        counted: Counted,
+        is_partial: bool,
         budget: RecheckBudget,
         search: SearchView | None,
         warned: Collection[str],
     ) -> None:
         self.result = result
-        self.counted = counted
+        self.counted = result.counted
+        self.is_partial = is_partial
         self.budget = budget
         self.warned = warned
         self.selected = selected
@@ -135,10 +133,10 @@ class _RecheckRun:
         abstract = {name: other._object_findings for name, other in model._object_findings.abstract_models.items()}
         self.warned_refinements = {name: item.warned_actions for name, item in abstract.items() if item.warned_actions}
         self.temporal = [prop for prop in self.claimed if prop.is_temporal and prop.name not in self.warned_refinements]
-        self.has_claims = bool(self.claimed) or counted not in ("a part", "reduced states")
+        self.has_claims = bool(self.claimed) or not (is_partial or self.counted == "reduced states")
         has_no_deadlock = any(item.kind == "deadlock" for item in passed)
         safety = tuple(prop for prop in self.claimed if not prop.is_temporal)
-        may_fail = counted == "reduced states" or any(item.kind == "fault" for item in result.properties)
+        may_fail = self.counted == "reduced states" or any(item.kind == "fault" for item in result.properties)
         claims = SafetyClaims(
             with_lock_cycle_check(model, safety, deadlock=has_no_deadlock), has_no_deadlock, not may_fail
         )
@@ -160,7 +158,7 @@ class _RecheckRun:
 
     def confirm_safety(self) -> bool:
         """Compare all states if the budget allows it, and otherwise a sample. Return True for the former."""
-        if self.counted == "a part":
+        if self.is_partial:
             return True
         try:
             states = self.result.states
@@ -212,7 +210,7 @@ class _RecheckRun:
 
     def unreached_goals(self) -> list[str]:
         """Return the reachability properties that no state of plain Python satisfies. All states must be compared."""
-        goals = (prop for prop in self.selected if prop.name in self.goals and self.counted != "a part")
+        goals = (prop for prop in self.selected if prop.name in self.goals and not self.is_partial)
         return [goal.name for goal in goals if not any(self.space.holds(goal, s) for s in self.comparison.compared)]
 
     def confirm_liveness(self) -> None:
