@@ -36,7 +36,7 @@ def main() -> None:
     for name in names:
         model = find_model(str(FILES.get(name, name)))()
         began = _seconds()
-        result = prove(model, lemmas=[], for_any=free_parameters(model, ()), lemma_time=120)
+        result = prove(model, lemmas=[], for_any=free_parameters(model, ()), lemma_time=120, generalize=False)
         proved = ", ".join(result.unbounded) if result and not result.tried else "-"
         table.add_row(name, proved, str(len(result.found)), f"{_seconds() - began:.1f}", str(ENDIVE.get(name, "-")))
     Console(width=120).print(table)

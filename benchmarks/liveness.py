@@ -110,8 +110,8 @@ def measure(model: type[Model], names: list[str]) -> None:
     """Run the check in this process and print its cost as JSON."""
     chosen = [EACH[name] for name in names]
     measured = type(model.__name__, (model,), {"properties": [in_range, *chosen], "__module__": __name__})
-    check(measured())  # Warm up the compilation cache.
-    results = [check(measured()) for _ in range(RUNS)]
+    check(measured(), strategy="exact")  # Warm up the compilation cache.
+    results = [check(measured(), strategy="exact") for _ in range(RUNS)]
     result = results[0]
     print(
         json.dumps(

@@ -93,9 +93,14 @@ def environment(cache: Path) -> dict[str, str]:
 def command(
     *arguments: str, cache: Path, every_state: bool = True, program: Path = QUORATE, allow: tuple[Exit, ...] = ()
 ) -> Run:
-    """Run and measure `quorate check` in a subprocess. `every_state` disables symmetry reduction, for comparison with
-    tools that lack it. `allow` lists the error codes that do not end the benchmark."""
+    """Run and measure `quorate check` in a subprocess, by the exact search unless the arguments name a strategy.
+
+    `every_state` disables symmetry reduction, for comparison with tools that lack it. `allow` lists the error codes
+    that do not end the benchmark.
+    """
     options = [*(["--no-symmetry"] if every_state else []), "--format", "json"]
+    if "--strategy" not in arguments:
+        options += ["--strategy", "exact"]
     with tempfile.TemporaryFile() as output:
         began = time.perf_counter()
         process = subprocess.Popen([program, "check", *arguments, *options], stdout=output, env=environment(cache))

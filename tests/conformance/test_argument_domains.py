@@ -97,7 +97,7 @@ class Requiring(Desk):
 
 
 def test_ranging_over_a_collection_equals_requiring_membership():
-    ranging, requiring = (check(form, keep_going=True, z3_time=0) for form in (Ranging, Requiring))
+    ranging, requiring = (check(form, keep_going=True, z3_time=0, strategy="exact") for form in (Ranging, Requiring))
     assert ranging.states == requiring.states
     assert ranging.states.distinct > 100
     assert ranging.actions == requiring.actions
@@ -143,7 +143,7 @@ class Mail(Model):
 
 def test_huge_element_type_is_not_enumerated():
     # The box has 4, 3 or 1 possible contents after 0, 1 or 2 letters were read.
-    assert check(Mail, keep_going=True, z3_time=0).states.distinct == 8
+    assert check(Mail, keep_going=True, z3_time=0, strategy="exact").states.distinct == 8
 
 
 class Place(Enum):
@@ -211,7 +211,7 @@ class Asking(Walk):
 
 
 def test_ranging_over_a_module_table_equals_requiring_membership(probe):
-    ranging, requiring = (check(form, keep_going=True, z3_time=0) for form in (Listing, Asking))
+    ranging, requiring = (check(form, keep_going=True, z3_time=0, strategy="exact") for form in (Listing, Asking))
     assert ranging.states == requiring.states
     assert ranging.states.distinct > 20
     assert ranging.actions == requiring.actions
@@ -255,7 +255,9 @@ class Written(Painter):
 
 
 def test_process_choices_equal_action_arguments():
-    by_process, by_actions = (check(form, keep_going=True, z3_time=0) for form in (Generated, Written))
+    by_process, by_actions = (
+        check(form, keep_going=True, z3_time=0, strategy="exact") for form in (Generated, Written)
+    )
     assert by_process.states == by_actions.states
     assert by_process.states.distinct > 50
     assert by_process.actions == by_actions.actions
@@ -270,4 +272,4 @@ def test_table_without_a_supported_element_type_is_rejected(table):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("form", [Ranging, Requiring, Listing])
 def test_invariants_are_proved_for_each_form_of_domain(form):
-    assert prove(form).verdict.name == "proved"
+    assert prove(form, generalize=False).verdict.name == "proved"

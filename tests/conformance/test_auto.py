@@ -126,7 +126,7 @@ def test_covering_runs_beside_the_exact_search_with_the_same_result(monkeypatch)
 
 def test_a_small_check_keeps_its_counts():
     model = find_model("two-phase-commit")
-    assert check(model, strategy="auto").states == check(model).states
+    assert check(model, strategy="auto").states == check(model, strategy="exact").states
 
 
 @pytest.mark.parametrize(("model", "code"), [(Chatter, Exit.HOLDS), (DeepBug, Exit.SAFETY)])
@@ -184,19 +184,41 @@ def test_an_option_of_the_exact_search_is_refused(option):
     [
         ({}, "auto"),
         ({"max_time": "5"}, "auto"),
-        ({"format": "json"}, "exact"),
-        ({"format": "json", "strategy": "auto"}, "auto"),
+        ({"format": "json"}, "auto"),
+        ({"format": "junit"}, "auto"),
+        ({"strategy": "exact"}, "exact"),
         ({"max_states": "5"}, "exact"),
         ({"coverage": True}, "exact"),
     ],
 )
 def test_the_default_depends_on_the_options(options, strategy):
-    assert chosen_strategy(CheckOptions("model.py", **options), Chatter()) == strategy
+    assert chosen_strategy(CheckOptions("model.py", **options)) == strategy
 
 
-def test_a_shipped_model_is_counted_exactly_at_its_defaults():
-    raft = find_model("raft")
-    assert [chosen_strategy(CheckOptions("raft"), model) for model in (raft(), raft(servers=5))] == ["exact", "auto"]
+def test_python_chooses_its_engines_by_default():
+    """The exact search of this model does not end, so Python used to be inconclusive where the command passed."""
+    result = check(Chatter, max_memory=500_000_000, threads=1)
+    assert (result.exit_code, result.counted) == (Exit.HOLDS, "covering states")
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"max_states": 1_000},
+        {"max_depth": 50},
+        {"deadlock": True},
+        {"symmetry": False},
+        {"audit": True},
+        {"reduce": True},
+        {"with_digest": True},
+        {"along": "..., grant"},
+        {"store": "search"},
+    ],
+)
+def test_an_option_that_needs_the_exact_search_selects_it(options, monkeypatch, tmp_path):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(policy.Portfolio, "run", lambda self: pytest.fail("the strategy is auto"))
+    assert check(find_model("lock-server"), **options).states.distinct
 
 
 @pytest.mark.parametrize(("base", "name", "verdict"), [(Chatter, "small", "holds"), (LostJob, "finishes", "violated")])

@@ -237,7 +237,10 @@ class M(Base):
 def test_alias_follows_the_parameters_of_each_instance(probe, folder):
     model = probe.load(ALIASED, folder)
     for nodes in (2, 3):
-        assert len(quorate.check(model(nodes=nodes)).properties["unfinished"].verdict.trace.steps[1:]) == nodes
+        assert (
+            len(quorate.check(model(nodes=nodes), strategy="exact").properties["unfinished"].verdict.trace.steps[1:])
+            == nodes
+        )
 
 
 @pytest.mark.parametrize(

@@ -41,7 +41,7 @@ def compare(model, in_each_mode):
     violated = {name for names in graph.violates.values() for name in names}
 
     def run(cache, **options):
-        result = check(model, properties=names, keep_going=True, cache_dir=cache, **options)
+        result = check(model, properties=names, keep_going=True, cache_dir=cache, strategy="exact", **options)
         return result.verdict.name, result.states, {p.name for p in result.properties if p.verdict.name == "violated"}
 
     for options in ({}, {"reduce": True}) if names else ():
@@ -119,7 +119,7 @@ class M(Model):
 def test_handlers_of_one_name_have_separate_symmetry_answers(messages, choice, in_each_mode, probe, folder):
     """Regression: the answer was cached by the action's name, which the halves of `@receive(A | B)` share."""
     model = probe.load(TWO_HANDLERS.format(messages=messages, union=messages.replace(",", " |"), choice=choice), folder)
-    results = in_each_mode(lambda cache: check(model, cache_dir=cache))
+    results = in_each_mode(lambda cache: check(model, cache_dir=cache, strategy="exact"))
     is_symmetric = choice == "True"
     assert [(bool(result), bool(result.symmetry.nodes)) for result in results] == [(is_symmetric, is_symmetric)] * 4
 
@@ -167,9 +167,11 @@ ORIGINAL = {"minimum": 1, "majority": "servers // 2 + 1", "last_round": "rounds"
 @pytest.mark.parametrize("edit", [{}, {"majority": 2}, {"last_round": 2}, {"minimum": 2}])
 def test_an_edit_that_matters_only_at_other_sizes_withdraws_a_cached_scope(edit, probe, folder, tmp_path):
     """Regression: the key of a parameterized proof was the IR at the model's own size."""
-    assert prove(probe.load(VOTE.format(**ORIGINAL), folder), for_any=["servers", "rounds"], cache_dir=tmp_path)
+    assert prove(
+        probe.load(VOTE.format(**ORIGINAL), folder), for_any=["servers", "rounds"], cache_dir=tmp_path, generalize=False
+    )
     edited = probe.load(VOTE.format(**ORIGINAL | edit), folder)
-    proofs = [prop.proof for prop in check(edited, z3_time=30, cache_dir=tmp_path).properties]
+    proofs = [prop.proof for prop in check(edited, z3_time=30, cache_dir=tmp_path, strategy="exact").properties]
     assert [(proof.status, proof.scope.is_any_size) for proof in proofs] == [("inductive", not edit)] * 2
 
 
@@ -177,8 +179,8 @@ def test_an_edit_that_matters_only_at_other_sizes_withdraws_a_cached_scope(edit,
 def test_a_cached_proof_keeps_its_fixed_parameters(probe, folder, tmp_path):
     """Regression: a proof for three servers and any number of rounds was reported for any number of nodes."""
     model = probe.load(VOTE.format(**ORIGINAL | {"majority": 2}), folder)
-    assert prove(model, for_any=["rounds"], cache_dir=tmp_path)
-    scope = check(model, z3_time=30, cache_dir=tmp_path).properties["one_outcome"].proof.scope
+    assert prove(model, for_any=["rounds"], cache_dir=tmp_path, generalize=False)
+    scope = check(model, z3_time=30, cache_dir=tmp_path, strategy="exact").properties["one_outcome"].proof.scope
     assert (scope.names, scope.fixed) == (("rounds",), (("servers", 3),))
 
 
@@ -210,6 +212,6 @@ class M(Model):
 @pytest.mark.slow
 def test_a_scope_is_cached_separately_for_each_value_of_a_switch(probe, folder, tmp_path):
     original, edited = (probe.load(SWITCHED.format(size=size), folder) for size in ("k", 3))
-    assert prove(original(), for_any=["k"], cache_dir=tmp_path).unbounded
-    assert prove(edited(is_full=False), for_any=["k"], cache_dir=tmp_path).unbounded
-    assert not check(edited(), z3_time=30, cache_dir=tmp_path).properties["fits"].proof.scope.free
+    assert prove(original(), for_any=["k"], cache_dir=tmp_path, generalize=False).unbounded
+    assert prove(edited(is_full=False), for_any=["k"], cache_dir=tmp_path, generalize=False).unbounded
+    assert not check(edited(), z3_time=30, cache_dir=tmp_path, strategy="exact").properties["fits"].proof.scope.free

@@ -982,9 +982,9 @@ class ManyMessages(Base):
 @pytest.mark.parametrize("model", EXIT_CODES, ids=lambda model: model.__name__)
 def test_cover_matches_the_exact_search(model):
     if EXIT_CODES[model] == INCONCLUSIVE:
-        assert check_cover(model).exit_code == check(model, **QUICK).exit_code == INCONCLUSIVE
+        assert check_cover(model).exit_code == check(model, strategy="exact", **QUICK).exit_code == INCONCLUSIVE
         return
-    exact = check(model, **QUICK)
+    exact = check(model, strategy="exact", **QUICK)
     assert exact.exit_code == EXIT_CODES[model]
     assert_matches_exact(model, exact)
 

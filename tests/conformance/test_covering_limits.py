@@ -111,7 +111,7 @@ class Late(Model):
 
 @pytest.mark.parametrize("model", [UnnumberedImages, HugeTally])
 def test_the_counterexample_is_as_long_as_that_of_the_exact_search(model):
-    assert len(check(model, strategy="cover").verdict.trace) == len(check(model).verdict.trace)
+    assert len(check(model, strategy="cover").verdict.trace) == len(check(model, strategy="exact").verdict.trace)
 
 
 def test_a_later_error_of_an_invariant_does_not_replace_its_violation():

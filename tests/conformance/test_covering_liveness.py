@@ -97,9 +97,9 @@ def summary(item):
 )
 def test_random_models_get_the_verdicts_of_the_exact_search(seed, tmp_path):
     model = load(seed, "within", tmp_path)
-    exact = check(model, **QUICK)
+    exact = check(model, strategy="exact", **QUICK)
     cover = check(model, strategy="cover", keep_going=True, **QUICK)
-    stopping = check(load(seed, "require", tmp_path), **QUICK)
+    stopping = check(load(seed, "require", tmp_path), strategy="exact", **QUICK)
     for expected, actual, required in zip(exact.properties, cover.properties, stopping.properties, strict=True):
         if not (isinstance(actual.verdict, Inconclusive) and isinstance(actual.verdict.why, MayNotComeToRest)):
             assert summary(actual) == summary(expected)
@@ -213,7 +213,7 @@ class Retransmitted(LostOnce):
     ],
 )
 def test_merging_networks_changes_no_verdict(model, code):
-    exact = check(model, **QUICK)
+    exact = check(model, strategy="exact", **QUICK)
     cover = check(model, strategy="cover", **QUICK)
     assert cover.exit_code == exact.exit_code == code
     assert list(map(summary, cover.properties)) == list(map(summary, exact.properties))
@@ -229,7 +229,7 @@ def test_a_cycle_of_local_states_is_inconclusive():
         def blink(self):
             self.is_on = not self.is_on
 
-    assert check(Blinking, **QUICK).exit_code == Exit.LIVENESS
+    assert check(Blinking, strategy="exact", **QUICK).exit_code == Exit.LIVENESS
     assert check(Blinking, strategy="cover", **QUICK).verdict.why == MayNotComeToRest(("blink",))
 
 

@@ -134,7 +134,7 @@ def test_a_handler_that_runs_in_cpython_gets_duplicates():
             require(f"{m.number}" != "0")
             super().hear(m)
 
-    result = check(Interpreted)
+    result = check(Interpreted, strategy="exact")
     assert [warning.code for warning in result.python_warnings] == ["Q911"]
     assert result.states.distinct == len(brute_force(2))
 
@@ -197,7 +197,7 @@ def test_a_fair_handler_ends_the_duplicates():
         def drains(self):
             return self.latest == REQUESTS and len(self.network) == 0
 
-    assert not isinstance(check(Live).verdict, Violated)
+    assert not isinstance(check(Live, strategy="exact").verdict, Violated)
 
 
 @pytest.mark.slow
@@ -215,7 +215,7 @@ def test_a_proof_names_the_capacity_as_a_bound():
             is_answered = all(m.number <= self.asked for m in self.network.of(self.Reply))
             return is_requested and is_answered and self.latest <= self.asked
 
-    result = prove(Ordered)
+    result = prove(Ordered, generalize=False)
     assert isinstance(result.verdict, Proved)
     assert result.properties[0].proof.bounds
 

@@ -115,9 +115,9 @@ def summary(item):
     "seed", [*range(24), *(pytest.param(seed, marks=pytest.mark.full) for seed in scaled_range(24, 324))]
 )
 def test_random_models_get_the_verdicts_of_the_reference_form(seed, tmp_path):
-    reference = check(load(seed, tmp_path, is_reference=True), **QUICK)
+    reference = check(load(seed, tmp_path, is_reference=True), strategy="exact", **QUICK)
     model = load(seed, tmp_path, is_reference=False)
-    exact = check(model, **QUICK)
+    exact = check(model, strategy="exact", **QUICK)
     assert exact.states.distinct == reference.states.distinct
     assert list(map(summary, exact.properties)) == list(map(summary, reference.properties))
     cover = check(model, strategy="cover", keep_going=True, **QUICK)

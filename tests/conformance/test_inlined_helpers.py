@@ -304,7 +304,7 @@ GUARDS = {
 @pytest.mark.parametrize("guard", GUARDS)
 def test_a_quorum_is_proved_for_any_size_if_it_is_a_majority(guard, probe, folder):
     model = probe.load(VOTE.replace("GUARD", guard), folder)
-    result = prove(model, for_any=["size"], workers=1)
+    result = prove(model, for_any=["size"], workers=1, generalize=False)
     proved = {prop.name for prop in result.properties if isinstance(prop.verdict, Proved) and prop.proof.scope.free}
     assert proved == ({"by_majority", "from_voters"} if GUARDS[guard] else {"from_voters"})
 
@@ -315,5 +315,5 @@ def test_a_proof_never_relies_on_an_order_of_the_subsets(free, probe, folder):
     """A type lists {n2, n3} before {n1, n4}, and `combinations` lists it later."""
     source = VOTE.replace("Node(size)", "Node(size, symmetric=False)\n    limit = Param(2)")
     guard = f"[set(q) for q in combinations(self.N, self.{free} // 2 + 1)][2] <= self.votes"
-    result = prove(probe.load(source.replace("GUARD", guard), folder), for_any=[free], workers=1)
+    result = prove(probe.load(source.replace("GUARD", guard), folder), for_any=[free], workers=1, generalize=False)
     assert not any(prop.proof.scope.free for prop in result.properties if prop.name == "by_majority")

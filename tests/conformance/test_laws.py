@@ -118,7 +118,9 @@ def violated(tmp_path_factory):
         path = tmp_path_factory.mktemp("laws") / "drawn.py"
         path.write_text(model_source(seed, Spelling(**changes)))
         model = find_model(f"{path}:Drawn")
-        result = quorate.check(quorate.with_faults(model, **{fault: 1}) if fault else model, keep_going=True)
+        result = quorate.check(
+            quorate.with_faults(model, **{fault: 1}) if fault else model, keep_going=True, strategy="exact"
+        )
         assert not result.states.left_on_queue
         return {item.name for item in result.properties if isinstance(item.verdict, Violated)}
 

@@ -189,7 +189,7 @@ def titles(result):
 @pytest.mark.slow
 @pytest.mark.parametrize("model", [Abd, PrimaryBackup, HerlihyWingQueue])
 def test_linearizable_algorithms_hold(model):
-    assert isinstance(check(model).verdict, Holds)
+    assert isinstance(check(model, strategy="exact").verdict, Holds)
 
 
 @pytest.mark.slow
@@ -206,21 +206,24 @@ def test_abd_without_write_back_has_a_new_old_inversion(reduce):
 
 @pytest.mark.slow
 def test_a_stale_read_is_shown_without_the_configurations():
-    result = check(ReadsFromBackup)
+    result = check(ReadsFromBackup, strategy="exact")
     assert titles(result)[-1] == "invokes read(k1); returns None (expected 1) from read(k1) [get(k1)]"
     assert set(result.verdict.trace.shown(0)) == {"primary", "backup", "has_linearization"}
 
 
 @pytest.mark.slow
 def test_a_queue_returns_the_later_item_first():
-    assert titles(check(QueueRereadsBack))[-1] == "returns 2 (expected 1 or None) from dequeue() [dequeued]"
+    assert (
+        titles(check(QueueRereadsBack, strategy="exact"))[-1]
+        == "returns 2 (expected 1 or None) from dequeue() [dequeued]"
+    )
 
 
 @pytest.mark.slow
 def test_symmetry_reduction_keeps_the_state_count(monkeypatch):
     expected = check(Abd, symmetry=False).states.distinct
     monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
-    result = check(Abd)
+    result = check(Abd, strategy="exact")
     assert result.states.distinct == expected > 6 * result.symmetry.kept
 
 
@@ -263,7 +266,7 @@ class TinyCapacity(Flag):
 @pytest.mark.slow
 @pytest.mark.parametrize("properties", [None, ["atomic"]])
 def test_a_model_without_results_is_vacuous(properties):
-    assert isinstance(check(NeverReads, properties=properties).verdict, Vacuous)
+    assert isinstance(check(NeverReads, properties=properties, strategy="exact").verdict, Vacuous)
 
 
 @pytest.mark.slow
@@ -276,12 +279,15 @@ def test_a_model_without_results_is_vacuous(properties):
     ],
 )
 def test_misuse_and_overflow_are_model_errors(model, message):
-    assert message in check(model).verdict.trace.fault.message
+    assert message in check(model, strategy="exact").verdict.trace.fault.message
 
 
 @pytest.mark.slow
 def test_a_crash_does_not_cancel_a_pending_operation():
-    assert "before its previous one returns" in check(with_faults(Abd, crash=1)).verdict.trace.fault.message
+    assert (
+        "before its previous one returns"
+        in check(with_faults(Abd, crash=1), strategy="exact").verdict.trace.fault.message
+    )
 
 
 @pytest.mark.slow
@@ -291,7 +297,7 @@ def test_prove_skips_it():
         def is_boolean(self):
             return self.value in (False, True)
 
-    result = prove(Bounded, workers=1, lemma_time=0, explore_time=0)
+    result = prove(Bounded, workers=1, lemma_time=0, explore_time=0, generalize=False)
     assert [prop.name for prop in result.skipped] == ["atomic", "some_operation_returns"]
     assert [prop.name for prop in result.properties] == ["is_boolean"]
 
@@ -319,8 +325,10 @@ def test_a_subclass_can_override_the_sequential_model():
         def apply(self, total, operation):
             return (total + operation.client) % 3, (total + operation.client) % 3
 
-    assert isinstance(check(Counter).verdict, Holds)
-    assert titles(check(ReturnsNewTotal)) == ["invokes add(1); returns 0 (expected 1) from add(1) [add]"]
+    assert isinstance(check(Counter, strategy="exact").verdict, Holds)
+    assert titles(check(ReturnsNewTotal, strategy="exact")) == [
+        "invokes add(1); returns 0 (expected 1) from add(1) [add]"
+    ]
 
 
 def test_unused_operations_cause_no_warning():

@@ -202,7 +202,7 @@ def count_histories(length, history=(), pending=(None, None, None)):
 @pytest.mark.parametrize("length", [4, pytest.param(6, marks=pytest.mark.full)])
 @pytest.mark.parametrize("cls", [AllHistories, AllHistoriesInSlots])
 def test_compiled_search_keeps_exactly_the_linearizable_histories(cls, length):
-    assert check(cls(length=length)).states.distinct == count_histories(length)
+    assert check(cls(length=length), strategy="exact").states.distinct == count_histories(length)
 
 
 # -- random models
@@ -290,7 +290,7 @@ def test_random_models_have_the_same_verdict_and_counterexample_length(seeds):
             tuple(rng.sample([(first, rng.choice((0, 0, 0, 1))), (rng.randrange(3), rng.randrange(2))], 2))
             for first in (LOAD, STORE)
         )
-        result = check(type("Random", (TwoCopies,), {"PROGRAMS": programs}))
+        result = check(type("Random", (TwoCopies,), {"PROGRAMS": programs}), strategy="exact")
         length = len(result.verdict.trace.steps) - 1 if isinstance(result.verdict, Violated) else None
         assert length == shortest_violation(programs), programs
         assert length is not None or isinstance(result.verdict, Holds)

@@ -177,7 +177,7 @@ NAMES = dict(zip(("comes", "comes_again", "comes_to_stay", "answered", "can_come
 
 def checked(graph: Edges, cache, model_class=Walk):
     """Check a graph and return the verdicts by kind of property."""
-    result = quorate.check(placed(graph, model_class), cache_dir=cache)
+    result = quorate.check(placed(graph, model_class), cache_dir=cache, strategy="exact")
     return {NAMES[item.name]: item.verdict for item in result.properties}
 
 

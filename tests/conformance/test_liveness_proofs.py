@@ -137,7 +137,7 @@ def compare(seed, folder):
         verdicts[claim.name] = LivenessProver(build, claim, budget, 60.0, lambda line: None).prove([], ["nodes"])
     proved = [name for name, result in verdicts.items() if isinstance(result.property.verdict, Proved)]
     for nodes in (1, 2, 3, 4) if proved else ():
-        result = quorate.check(cls(nodes=nodes), properties=proved, threads=1)
+        result = quorate.check(cls(nodes=nodes), properties=proved, threads=1, strategy="exact")
         assert not isinstance(result.verdict, Violated), f"seed {seed}, {nodes} nodes: {result}"
         assert result.states.left_on_queue == 0
     return Counter(result.property.verdict.name for result in verdicts.values())

@@ -123,7 +123,7 @@ class Case:
         model = self.model(near)
         prop = made(formula)
         model._meta.model_properties = lambda: (prop,)
-        return check(model, cache_dir=cache).properties[0].verdict
+        return check(model, cache_dir=cache, strategy="exact").properties[0].verdict
 
     def fair(self, loop, steps):
         """Return True if the loop is fair. A step pruned by a bound still counts as enabled."""

@@ -95,7 +95,7 @@ def test_helper_equals_its_inlined_body_in_steps_and_enabled(style, probe, folde
     for a, b, number, k in itertools.product(range(TOP + 1), range(TOP + 1), range(3), range(-1, 4)):
         view = model.at(model.state_from_data({"a": a, "b": b}))
         assert view.enabled(getattr(view, f"act{number}"), k) == ((number, k) in oracle_steps(actions, (a, b)))
-    result, states = quorate.check(model), oracle_states(actions)
+    result, states = quorate.check(model, strategy="exact"), oracle_states(actions)
     assert result.states.distinct == len(states)
     assert result.states.generated == 1 + sum(len(oracle_steps(actions, state)) for state in states)
     for number, k in itertools.product(range(3), (0, 1)):
@@ -139,7 +139,7 @@ class M(Model):
         return self.enabled(self.act, 1)
 """
     with pytest.raises(LoadError) as caught:
-        quorate.check(probe.load(text, folder))
+        quorate.check(probe.load(text, folder), strategy="exact")
     assert "Q616" in {diagnostic.code for diagnostic in caught.value.diagnostics}
 
 
@@ -176,7 +176,7 @@ class M(Model):
     model = probe.load(text, folder)()
     if not duplicates and condition != "m.n == 1":
         with pytest.raises(LoadError):
-            quorate.check(model)
+            quorate.check(model, strategy="exact")
         return
     states = model.initial_states()
     for state in states:
@@ -222,7 +222,7 @@ def test_override_equals_editing_the_base_class(kind, probe, folder):
         return model_source if kind == "where" else model_source.replace("@action(k", "@action(fair='weak', k")
 
     def outcome(source):
-        result = quorate.check(probe.load(source, folder))
+        result = quorate.check(probe.load(source, folder), strategy="exact")
         return result.verdict.name, result.states.distinct
 
     conditions = ["self.a > 0", "self.a < 1", "self.a + self.b > 9", "self.a + self.b < 9"]

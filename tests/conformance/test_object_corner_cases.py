@@ -72,7 +72,7 @@ def run(tmp_path):
         expected = body.rpartition("# ")[2]
         source = MODEL.replace("EXPECTED", expected).replace("GUARD", guard) + textwrap.indent(body, " " * 8) + "\n"
         (tmp_path / "m.py").write_text(source)
-        return check(find_model(f"{tmp_path / 'm.py'}:M"))
+        return check(find_model(f"{tmp_path / 'm.py'}:M"), strategy="exact")
 
     return run
 

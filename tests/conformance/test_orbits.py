@@ -65,21 +65,21 @@ class Functions(Model):
 
 def test_graphs_up_to_isomorphism():
     """The 2**12 digraphs on 4 nodes form 218 isomorphism classes (OEIS A000273)."""
-    result = check(Digraphs)
+    result = check(Digraphs, strategy="exact")
     assert (result.states.distinct, result.symmetry.kept) == (2**12, 218)
     assert result.states.generated == 1 + 12 * 2**11
 
 
 def test_partial_functions_up_to_isomorphism():
     """The 6**5 partial functions on 5 nodes form 121 isomorphism classes (OEIS A126285)."""
-    result = check(Functions)
+    result = check(Functions, strategy="exact")
     assert (result.states.distinct, result.symmetry.kept) == (6**5, 121)
 
 
 def test_reduction_is_abandoned_when_too_many_nodes_share_a_signature(monkeypatch, tmp_path):
     """In a ring of five, all nodes have the same signature, yet swapping any two changes the state."""
     monkeypatch.setattr(canonical_codegen, "MAX_ORDERS", 100)
-    result = check(Functions, cache_dir=tmp_path)
+    result = check(Functions, cache_dir=tmp_path, strategy="exact")
     assert result.states.distinct == result.symmetry.kept == 6**5
     assert not result.symmetry.nodes
     assert result.symmetry.reason

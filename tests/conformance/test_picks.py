@@ -125,7 +125,7 @@ def test_each_candidate_gives_a_successor(model, body, values):
 @pytest.mark.never_sampled
 @pytest.mark.parametrize(("body", "values"), PICKS)
 def test_the_search_and_the_recheck_take_each_candidate(model, body, values):
-    result = check(model(body, "@invariant\ndef small(self):\n    return self.x < 99"))
+    result = check(model(body, "@invariant\ndef small(self):\n    return self.x < 99"), strategy="exact")
     assert isinstance(result.verdict, Holds)
     assert result.states.distinct == result.states.generated == 1 + len(values)
     assert result.recheck.is_complete
@@ -182,8 +182,8 @@ def test_too_many_orders_are_refused(model, monkeypatch):
 @pytest.mark.parametrize("first", ["next(iter(set(self.group)))", "(lambda s: list(s)[0])(set(self.group))"])
 def test_a_property_needs_one_value_for_all_candidates(model, first):
     members = "@invariant\ndef bounded(self):\n    return " + first + " + self.x <= {}"
-    assert isinstance(check(model("self.x = 1", members.format(4))).verdict, Holds)
-    trace = check(model("self.x = 1", members.format(3))).trace
+    assert isinstance(check(model("self.x = 1", members.format(4)), strategy="exact").verdict, Holds)
+    trace = check(model("self.x = 1", members.format(3)), strategy="exact").trace
     assert len(trace.steps) == 2
     assert "depends on which element" in trace.fault.message
     assert trace.fault.span.line == MODEL.count("\n") + 5
@@ -227,8 +227,8 @@ def test_fairness_does_not_cover_a_candidate(model):
         def settles(self):
             return self.x == 1
     """
-    assert isinstance(check(model("self.x = min(s, key=lambda k: k)", members)).verdict, Holds)
-    trace = check(model("self.x = min(s, key=lambda k: k == 2)", members)).trace
+    assert isinstance(check(model("self.x = min(s, key=lambda k: k)", members), strategy="exact").verdict, Holds)
+    trace = check(model("self.x = min(s, key=lambda k: k == 2)", members), strategy="exact").trace
     assert {step.state["x"] for step in trace.steps} == {0, 3}
 
 
@@ -240,7 +240,7 @@ def test_the_order_of_sends_matters_only_on_one_link(model, dst, orders):
         'Job = Message(src=Small, dst=Small, k=Small)\nnet = Network(Job, order="fifo", duplicates=False, capacity=3)'
     )
     body = f"f = lambda: s\nfor k in f():\n    self.net.send(self.Job(0, {dst}, k))\nself.x = 1"
-    result = check(model(body, members + "\n@invariant\ndef small(self):\n    return self.x < 99"))
+    result = check(model(body, members + "\n@invariant\ndef small(self):\n    return self.x < 99"), strategy="exact")
     assert result.states.distinct == 1 + orders
 
 
@@ -264,7 +264,7 @@ def test_an_init_method_and_a_process_can_pick(model):
     """
     instance = model("pass", members)
     assert [state["y"] for state in instance.initial_states()] == [1, 2]
-    assert len(check(instance).trace.steps) == 2
+    assert len(check(instance, strategy="exact").trace.steps) == 2
     assert isinstance(simulate(instance, seed=1, walks=100).verdict, Violated)
 
 
@@ -273,7 +273,7 @@ def test_more_outcomes_than_the_buffer_reserves(model, monkeypatch):
     """The buffer has room for one step per choice of arguments, unless the expansion counts the actual steps."""
     monkeypatch.setattr("quorate.search.batches.MIN_BATCH_CAPACITY", 4)
     members = "@action\ndef grow(self):\n    require(len(self.log) < 3)\n    self.log.append(set(self.group).pop())"
-    assert check(model("assert s", members)).states.distinct == 1 + 3 + 9 + 27
+    assert check(model("assert s", members), strategy="exact").states.distinct == 1 + 3 + 9 + 27
 
 
 @pytest.mark.slow

@@ -91,7 +91,7 @@ def second_value(model):
 
 
 def outcome(model):
-    result = check(model, keep_going=True, with_advice=False)
+    result = check(model, keep_going=True, with_advice=False, strategy="exact")
     verdicts = {item.name: item.verdict.name for item in result.properties}
     return verdicts, result.states.distinct, result.states.generated
 
@@ -317,13 +317,13 @@ def one_winner(self):
 def test_a_proof_leaves_a_module_level_parameter_free(model_of, quorum, durable, is_safe):
     """The last quorum is right for the default of three nodes, but not for an even number."""
     model = with_faults(model_of("N = Param(3); P = Param(True)", VOTING.replace("QUORUM", quorum)), crash=1)
-    assert bool(prove(model(P=durable), unbounded=["N"], lemma_time=60)) == is_safe
+    assert bool(prove(model(P=durable), unbounded=["N"], lemma_time=60, generalize=False)) == is_safe
 
 
 @pytest.mark.parametrize("read", ["P", "(lambda: P)()"])
 def test_a_namesake_of_a_parameter_is_rejected(model_of, read):
     with pytest.raises(LoadError) as raised:
-        check(model_of("P = Param(3)", "P = Param(1)\n" + methods([f"{read} == 3"])))
+        check(model_of("P = Param(3)", "P = Param(1)\n" + methods([f"{read} == 3"])), strategy="exact")
     assert_has_line(raised.value)
 
 

@@ -185,7 +185,7 @@ def test_process_steps_of_random_models_match_cpython_generators(probe, programs
 @pytest.mark.parametrize("parameters", [{}, {"tries": 0}, {"workers": 1, "jobs": 3}])
 def test_process_has_the_same_states_as_handwritten_actions(faults, parameters):
     actual, expected = (
-        check(with_faults(form, **faults)(**parameters), keep_going=True, z3_time=0).states
+        check(with_faults(form, **faults)(**parameters), keep_going=True, z3_time=0, strategy="exact").states
         for form in (BY_PROCESS, BY_HAND)
     )
     assert (actual.distinct, actual.generated, actual.depth) == (expected.distinct, expected.generated, expected.depth)
@@ -193,7 +193,9 @@ def test_process_has_the_same_states_as_handwritten_actions(faults, parameters):
 
 
 def test_process_receives_only_messages_addressed_to_it():
-    actual, expected = (check(form, keep_going=True, z3_time=0).states for form in (VotesByProcess, VotesByHand))
+    actual, expected = (
+        check(form, keep_going=True, z3_time=0, strategy="exact").states for form in (VotesByProcess, VotesByHand)
+    )
     assert (actual.distinct, actual.generated) == (expected.distinct, expected.generated)
     assert actual.distinct > 10
 

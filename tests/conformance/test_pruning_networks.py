@@ -59,14 +59,16 @@ def test_broadcast_is_compiled_and_symmetric(build, monkeypatch, options, bounds
     plain = check(model, symmetry=False, audit=True)
     assert summary(plain)[::2] == ("holds within bounds", bounds)
     monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
-    assert summary(check(model)) == summary(check(model, symmetry=False))
+    assert summary(check(model, strategy="exact")) == summary(check(model, symmetry=False))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [BAG, FIFO])
 def test_cpython_and_reduce_prune_alike(build, options):
-    compiled = check(build(options))
-    interpreted = check(build(options, f"{SEND}; assert repr(self.term[s]).zfill(3)", "[k for k in self.N if k != s]"))
+    compiled = check(build(options), strategy="exact")
+    interpreted = check(
+        build(options, f"{SEND}; assert repr(self.term[s]).zfill(3)", "[k for k in self.N if k != s]"), strategy="exact"
+    )
     assert summary(interpreted) == summary(compiled)
     assert summary(check(build(options), reduce=True))[::2] == summary(compiled)[::2]
 

@@ -85,7 +85,7 @@ def lengths(result):
 
 def compare_random_model(seed, probe, folder, limit):
     build = ModelBuild(probe.load(random_model(seed), folder))
-    full, reduced = check(build, keep_going=True), check(build, keep_going=True, reduce=True)
+    full, reduced = check(build, keep_going=True, strategy="exact"), check(build, keep_going=True, reduce=True)
     assert (reduced.exit_code, lengths(reduced)) == (full.exit_code, lengths(full)), seed
     assert not any(search.is_fallback for search in reduced.reductions), seed
     groups = group_by_cone(build, build.model.model_properties())
@@ -156,7 +156,7 @@ def test_a_shipped_variant_fails_after_as_many_steps(variant, is_quick, sweep_ea
         pytest.skip("the variant violates no invariant")
     if not is_quick:
         sweep_eagerly()
-    full, reduced = check(build, properties=names), check(build, properties=names, reduce=True)
+    full, reduced = check(build, properties=names, strategy="exact"), check(build, properties=names, reduce=True)
     assert reduced.exit_code == full.exit_code
     if build.model._meta.late_bound is None:
         assert len(reduced.trace or ()) == len(full.trace or ())

@@ -104,7 +104,7 @@ def compare(text, found, probe, folder):
     model = probe.load(text, folder)()
     if found.steps and not found.levels:
         with pytest.raises(LoadError):
-            check(model, threads=1, cache_dir=folder)
+            check(model, threads=1, cache_dir=folder, strategy="exact")
         return
     depth = len(found.levels) if not found.complete and not found.steps else None
     result = check(model, keep_going=True, threads=1, cache_dir=folder, max_depth=depth)
@@ -267,7 +267,9 @@ def test_set_expression_is_not_limited_by_the_other_operands_capacity(top, made,
 def test_property_that_raises_is_inconclusive(naive, probe, folder):
     """Regression: with `keep_going`, an invariant that raised and was then skipped was reported to hold."""
     compare(PROPERTY_THAT_FAILS, naive.explore(PROPERTY_THAT_FAILS), probe, folder)
-    result = check(probe.load(PROPERTY_THAT_FAILS, folder)(), keep_going=True, threads=1, cache_dir=folder)
+    result = check(
+        probe.load(PROPERTY_THAT_FAILS, folder)(), keep_going=True, threads=1, cache_dir=folder, strategy="exact"
+    )
     verdicts = {prop.name: type(prop.verdict) for prop in result.properties if prop.kind != "fault"}
     assert verdicts == {"not_99": Inconclusive, "minus_3": Inconclusive, "small": Violated}
 

@@ -102,7 +102,9 @@ def compared(seeds, probe, folder):
         case = drawn(random.Random(seed))
         # A table must not be empty, so add a self-loop, which is only a stuttering step.
         shown = {name: sorted({*value, (3, 3)}) if isinstance(value, set) else value for name, value in case.items()}
-        verdict = check(probe.load(TEXT.format(**shown), folder)(), cache_dir=folder).properties[0].verdict
+        verdict = (
+            check(probe.load(TEXT.format(**shown), folder)(), cache_dir=folder, strategy="exact").properties[0].verdict
+        )
         assert isinstance(verdict, Violated) != refines(case), (seed, case)
         seen.add((type(verdict), isinstance(verdict, Violated) and verdict.trace.loop is not None))
     return seen

@@ -255,10 +255,10 @@ def test_no_verdict_contradicts_the_exact_search(seed, only, tmp_path):
     faults = draw.choice([None, None, FaultBudgets(crash=1), FaultBudgets(partition=1)])
     model = load_with_faults(str(path), faults)()
     auto = check(model, strategy="auto", **QUICK)
-    exact = check(model, **QUICK)
+    exact = check(model, strategy="exact", **QUICK)
     # Of several failures, another may come first.
     assert auto.exit_code == exact.exit_code or (auto.trace is not None and exact.trace is not None)
     for item in auto.properties:
         if item.kind != "fault" and not isinstance(item.verdict, Inconclusive):
-            alone = check(model, properties=[item.name], **QUICK).properties[item.name].verdict
+            alone = check(model, properties=[item.name], strategy="exact", **QUICK).properties[item.name].verdict
             assert isinstance(alone, Inconclusive) or isinstance(alone, Violated) == isinstance(item.verdict, Violated)

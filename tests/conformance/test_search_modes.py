@@ -62,7 +62,7 @@ def compare(worker, monkeypatch, tmp_path_factory):
         results = []
         for symmetry in (False, True):
             options |= {"symmetry": symmetry, "max_depth": depth, "with_digest": True}
-            in_memory = check(model, **options)
+            in_memory = check(model, strategy="exact", **options)
             in_folder = check(model, store=tmp_path_factory.mktemp("levels"), **options)
             assert untimed(in_folder) == untimed(in_memory)
             with monkeypatch.context() as patch:

@@ -560,7 +560,7 @@ class M(Model):
 """.replace("set(range_())", "{k for k in range(64)}")
     model = probe.load(text, folder)()
     assert probe.agree(probe.Probe(model)) == 16
-    assert check(model, cache_dir=folder).states.distinct == 16
+    assert check(model, cache_dir=folder, strategy="exact").states.distinct == 16
 
 
 OTHER_TYPES = """

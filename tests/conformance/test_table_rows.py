@@ -174,6 +174,6 @@ class ByHand(Turns):
 
 
 def test_transition_table_equals_handwritten_branches():
-    by_table, by_hand = (check(form, keep_going=True, z3_time=0) for form in (Turns, ByHand))
+    by_table, by_hand = (check(form, keep_going=True, z3_time=0, strategy="exact") for form in (Turns, ByHand))
     assert by_table.states == by_hand.states
     assert by_table.states.distinct > 50

@@ -281,7 +281,9 @@ def test_the_compiled_search_finds_the_states_of_the_oracle(tmp_path, spelling):
         new = {after for _, _, after in oracle.steps(pending.pop())} - reached
         reached |= new
         pending += new
-    assert check(build(tmp_path, spec, spelling, crash=1), keep_going=True).states.distinct == len(reached)
+    assert check(build(tmp_path, spec, spelling, crash=1), keep_going=True, strategy="exact").states.distinct == len(
+        reached
+    )
 
 
 @pytest.mark.slow_after_first

@@ -41,19 +41,19 @@ def load(probe, folder):
 )
 def test_the_search_compares_them_in_a_local_set(elements, load):
     model = load(f"len({{{elements}}}) == (2 if self.bag else 1)")
-    result = check(model)
+    result = check(model, strategy="exact")
     assert result.verdict.name == "holds"
     assert sum(result.levels) == 3
 
 
 def test_a_proof_accepts_a_local_set_of_one_bag(load):
-    assert prove(load("len({self.bag}) == 1")).verdict.name == "proved"
+    assert prove(load("len({self.bag}) == 1"), generalize=False).verdict.name == "proved"
 
 
 @pytest.mark.parametrize(("count", "verdict"), [("1 + int(self.group != self.no_group)", "proved"), ("1", "violated")])
 def test_a_proof_compares_sets_with_a_capacity_in_a_local_set(count, verdict, load):
     model = load(f"len({{self.group, self.no_group, self.group}}) == {count}")
-    assert prove(model, k=2).verdict.name == verdict
+    assert prove(model, k=2, generalize=False).verdict.name == verdict
 
 
 @pytest.mark.parametrize("engine", [check, prove])
@@ -131,4 +131,4 @@ def test_a_loop_over_the_sets_in_init_forces_a_restart_too(members, names, choos
 
 def test_many_initial_sets_are_listed_by_cpython(choosing, monkeypatch):
     monkeypatch.setattr("quorate.search.initial_states.MIN_CHOICES_TO_COMPILE", 1)
-    assert check(choosing(3, 1)).verdict.name == "violated"
+    assert check(choosing(3, 1), strategy="exact").verdict.name == "violated"

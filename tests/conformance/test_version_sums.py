@@ -105,7 +105,7 @@ def model(bodies, conditions):
 def agree(seed, probe, folder):
     bodies, conditions = written(random.Random(seed))
     text = model(bodies, conditions)
-    result = check(probe.load(text, folder)(), keep_going=True, threads=1)
+    result = check(probe.load(text, folder)(), keep_going=True, threads=1, strategy="exact")
     broken = {one.name: one.verdict.trace for one in result.properties if isinstance(one.verdict, Violated)}
     early = {name: len(trace.steps) - 1 for name, trace in broken.items() if len(trace.steps) <= DEPTH + 1}
     assert early == {f"p{number}": depth for number, depth in first_true(bodies, conditions).items()}, text

@@ -146,7 +146,7 @@ def assert_same_safety_verdict(model, case):
         if "--strategy cover" not in str(refusal) or not case.startswith(REFUSED):
             raise
         pytest.skip(str(refusal))
-    exact = check(model, **options)
+    exact = check(model, strategy="exact", **options)
     if Exit.INCONCLUSIVE in (cover.exit_code, exact.exit_code):
         assert case in TOO_LARGE, f"covering: {cover.verdict}; exact search: {exact.verdict}"
         pytest.skip("a search reached its limit")

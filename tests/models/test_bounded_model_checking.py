@@ -26,7 +26,7 @@ if IS_OPEN_ENDED:
 def test_bmc_counterexample_is_as_short_as_bfs(name):
     model = find_model(name)
     property_name = model.expected.property
-    explored = check(model(**model.expected.found_at), properties=[property_name])
+    explored = check(model(**model.expected.found_at), properties=[property_name], strategy="exact")
     length = len(explored.verdict.trace.steps)
     unrolled = bounded_check(model(**model.expected.found_at), properties=[property_name], max_depth=length + 2)
     assert unrolled.verdict.name == "violated"

@@ -106,10 +106,10 @@ class ByHand(Model):
 
 @pytest.mark.parametrize("model", [Dijkstra, ByHand])
 def test_state_counts_match_tlc(model):
-    states = check(model, properties=["alone"], z3_time=0).states
+    states = check(model, properties=["alone"], z3_time=0, strategy="exact").states
     assert (states.distinct, states.generated, states.depth) == (90_882, 282_810, 54)
 
 
 def test_action_counts_match_tlc():
-    actions = check(Dijkstra, properties=["alone"], z3_time=0).actions
+    actions = check(Dijkstra, properties=["alone"], z3_time=0, strategy="exact").actions
     assert {action.name: action.generated for action in actions} == TAKEN

@@ -170,7 +170,7 @@ FULL = pytest.mark.full
     ids=str,
 )
 def test_state_counts_match_reference(bounds):
-    result = check(find_model("etcd-raft")(**bounds))
+    result = check(find_model("etcd-raft")(**bounds), strategy="exact")
     assert result.verdict.name == "holds within bounds"
     reference = search(Text(*bounds.values()))
     assert {name: getattr(result.states, name) for name in reference} == reference

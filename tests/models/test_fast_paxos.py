@@ -98,7 +98,7 @@ def named(case, *marks):
 @pytest.mark.parametrize("case", [*map(named, CASES), *(named(case, pytest.mark.full) for case in LONG)])
 def test_fast_paxos_matches_reference(case):
     *numbers, model = case
-    result = check(model(**dict(zip(NAMES, numbers, strict=False))))
+    result = check(model(**dict(zip(NAMES, numbers, strict=False))), strategy="exact")
     trace = getattr(result.verdict, "trace", None)
     counts = (0, len(trace.steps)) if trace else (result.states.distinct, result.states.depth)
     assert SecondText(*numbers).search() == counts
@@ -110,5 +110,5 @@ def test_agreement_iff_two_fast_quorums_and_a_classic_quorum_intersect(acceptors
     """Checks the quorum requirement of Fast Paxos, section 3.1, with one fast and one classic round."""
     for classic, fast in itertools.product(range(1, acceptors + 1), repeat=2):
         model = FastPaxos(acceptors=acceptors, classic_quorum=classic, fast_quorum=fast)
-        agrees = check(model).verdict.name != "violated"
+        agrees = check(model, strategy="exact").verdict.name != "violated"
         assert agrees == (2 * fast + classic > 2 * acceptors), (classic, fast)

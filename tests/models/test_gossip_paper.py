@@ -95,4 +95,4 @@ def test_by_push_pull_a_fixed_partner_needs_four_sites_to_fail(sites, code):
 def test_the_proof_covers_losses():
     """Without a loss, this variant converges."""
     model = NeverRetries(**NeverRetries.expected.hidden_at)
-    assert prove(model, properties=["convergence"], for_any=["max_losses"]).exit_code == Exit.LIVENESS
+    assert prove(model, properties=["convergence"], for_any=["max_losses"], generalize=False).exit_code == Exit.LIVENESS

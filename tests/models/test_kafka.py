@@ -161,7 +161,7 @@ FULL = pytest.mark.full
     ids=str,
 )
 def test_state_counts_match_reference(bounds):
-    result = check(find_model("kafka")(**bounds))
+    result = check(find_model("kafka")(**bounds), strategy="exact")
     assert result.verdict.name == "holds"
     reference = search(Text(*bounds.values()))
     assert {name: getattr(result.states, name) for name in reference} == reference

@@ -56,7 +56,7 @@ def cases(rows, slow):
 def prove_for_any_size(name, fixed, prop):
     model = find_model(name)(**fixed)
     free = [key for key, parameter in model.parameters().items() if parameter.choices is None and key not in fixed]
-    return quorate.prove(model, properties=[prop], unbounded=free), free
+    return quorate.prove(model, properties=[prop], unbounded=free, generalize=False), free
 
 
 @pytest.mark.parametrize(("name", "fixed", "prop"), cases(PROOFS, slow={"signed-gossip"}))

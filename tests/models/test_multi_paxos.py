@@ -123,7 +123,7 @@ def named(case, *marks):
 def test_multi_paxos_matches_reference(case):
     servers, commands, instances, ballots, bug, model = case
     parameters = {"servers": servers, "commands": commands, "instances": instances, "ballots": ballots}
-    result = check(model(**parameters))
+    result = check(model(**parameters), strategy="exact")
     states, trace = result.states, getattr(result.verdict, "trace", None)
     counts = (None, None, len(trace.steps)) if trace else (states.distinct, states.generated, states.depth)
     assert SecondText(servers, commands, instances, ballots, bug).search() == counts

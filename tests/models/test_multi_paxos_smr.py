@@ -143,14 +143,16 @@ def put(items, at, item):
     ],
 )
 def test_state_counts_match_reference(replicas, writes, reads, ballots):
-    states = check(MultiPaxosSMR(replicas=replicas, writes=writes, reads=reads, max_ballot=ballots)).states
+    states = check(
+        MultiPaxosSMR(replicas=replicas, writes=writes, reads=reads, max_ballot=ballots), strategy="exact"
+    ).states
     distinct, _, _, depth = SecondText(replicas, writes, reads, ballots).search()
     assert (states.distinct, states.depth) == (distinct, depth)
 
 
 @pytest.mark.slow
 def test_early_commit_trace_length_matches_reference():
-    result = check(CommitsEarly())
+    result = check(CommitsEarly(), strategy="exact")
     assert SecondText(3, 1, 1, 2, missing=1).search() == (None, None, None, len(result.verdict.trace.steps))
 
 

@@ -138,7 +138,9 @@ def left_out():
 @pytest.mark.parametrize(("name", "goal", "lemma"), list(left_out()))
 def test_omitting_a_lemma_yields_a_cti_with_at_most_three_nodes(name, goal, lemma):
     model = find_model(name)
-    result = quorate.prove(model, properties=[goal], without=[lemma], for_any=numbers(model), query_time=2)
+    result = quorate.prove(
+        model, properties=[goal], without=[lemma], for_any=numbers(model), query_time=2, generalize=False
+    )
     assert not isinstance(result.verdict, Proved)
     ctis = [item.proof.cti for item in (*result.properties, *result.lemmas) if item.proof.cti is not None]
     assert ctis
@@ -150,8 +152,8 @@ def test_omitting_a_lemma_yields_a_cti_with_at_most_three_nodes(name, goal, lemm
 @pytest.mark.slow
 def test_check_reports_a_cached_proof_as_parameterized(tmp_path):
     model = find_model("lock-server")
-    assert quorate.prove(model, for_any=["clients"], cache_dir=tmp_path).sizes == ("clients",)
-    proof = quorate.check(model, cache_dir=tmp_path, z3_time=1).properties[0].proof
+    assert quorate.prove(model, for_any=["clients"], cache_dir=tmp_path, generalize=False).sizes == ("clients",)
+    proof = quorate.check(model, cache_dir=tmp_path, z3_time=1, strategy="exact").properties[0].proof
     assert proof is not None
     assert proof.for_any
 
@@ -220,7 +222,7 @@ def test_a_broken_protocol_is_never_proved(model):
 @pytest.mark.parametrize("given", [{"q2": 2}, {"q1": 3}, {"acceptors": 4}], ids=str)
 def test_flexible_paxos_is_proved_with_some_sizes_fixed(given):
     free = [name for name in numbers(FlexiblePaxos) if name not in given]
-    result = quorate.prove(FlexiblePaxos(**given), unbounded=free, workers=1)
+    result = quorate.prove(FlexiblePaxos(**given), unbounded=free, workers=1, generalize=False)
     assert isinstance(result.verdict, Proved)
     assert result.scope.is_restricted
 
@@ -228,7 +230,7 @@ def test_flexible_paxos_is_proved_with_some_sizes_fixed(given):
 @pytest.mark.full
 def test_flexible_paxos_with_both_quorum_sizes_fixed_is_proved_only_while_they_intersect():
     free = [name for name in numbers(FlexiblePaxos) if name not in ("q1", "q2")]
-    result = quorate.prove(FlexiblePaxos(q1=4, q2=1), unbounded=free, workers=1)
+    result = quorate.prove(FlexiblePaxos(q1=4, q2=1), unbounded=free, workers=1, generalize=False)
     assert result.verdict == Inconclusive(ValuesNotCovered(("acceptors",), ("1 <= acceptors <= 4",)))
     assert result.scope.is_restricted
 
@@ -276,4 +278,7 @@ def test_constant_is_not_confused_with_a_parameter_of_equal_value():
     for name in ("as_many_as_tables", "somebody_is_outside"):
         assert proved(Club, [name], query_time=2) == []
         small = small_instances(ModelBuild(Club), numbers(Club))
-        assert any(isinstance(quorate.check(instance.model, properties=[name]).verdict, Violated) for instance in small)
+        assert any(
+            isinstance(quorate.check(instance.model, properties=[name], strategy="exact").verdict, Violated)
+            for instance in small
+        )

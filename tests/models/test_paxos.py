@@ -152,7 +152,7 @@ def named(case, *marks):
 def test_paxos_matches_reference(case):
     *numbers, model = case
     names = [name for name in ("acceptors", "values", "ballots", "q1", "q2") if name in model.parameters()]
-    result = check(model(**dict(zip(names, numbers, strict=False))))
+    result = check(model(**dict(zip(names, numbers, strict=False))), strategy="exact")
     trace = getattr(result.verdict, "trace", None)
     counts = (0, len(trace.steps)) if trace else (result.states.distinct, result.states.depth)
     assert SecondText(*numbers).search() == counts
@@ -173,7 +173,10 @@ def test_a_single_acceptor_is_a_quorum(brute_force):
 def test_agreement_iff_phase_1_and_phase_2_quorums_intersect(acceptors):
     """Agreement holds exactly when q1 + q2 > acceptors (Flexible Paxos, section 3)."""
     sizes = list(itertools.product(range(1, acceptors + 1), repeat=2))
-    verdicts = {(q1, q2): check(FlexiblePaxos(acceptors=acceptors, q1=q1, q2=q2)).verdict.name for q1, q2 in sizes}
+    verdicts = {
+        (q1, q2): check(FlexiblePaxos(acceptors=acceptors, q1=q1, q2=q2), strategy="exact").verdict.name
+        for q1, q2 in sizes
+    }
     assert verdicts == {(q1, q2): "holds" if q1 + q2 > acceptors else "violated" for q1, q2 in sizes}
 
 

@@ -108,7 +108,7 @@ def named(case, *marks):
 def test_paxos_roles_matches_reference(case):
     proposers, acceptors, learners, attempts, bug, model = case
     parameters = {"proposers": proposers, "acceptors": acceptors, "learners": learners, "attempts": attempts}
-    result = check(model(**parameters))
+    result = check(model(**parameters), strategy="exact")
     states, trace = result.states, getattr(result.verdict, "trace", None)
     counts = (None, None, len(trace.steps)) if trace else (states.distinct, states.generated, states.depth)
     assert SecondText(proposers, acceptors, learners, attempts, bug).search() == counts

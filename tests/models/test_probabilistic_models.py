@@ -189,6 +189,6 @@ def test_election_timeout_spread_has_an_optimum():
 @pytest.mark.parametrize(("beat", "broadcast", "timeout"), [(2, 1, 3), (2, 1, 4), (1, 2, 3), (1, 2, 4)])
 def test_leader_is_stable_iff_timeout_exceeds_heartbeat_delay(beat, broadcast, timeout):
     model = Heartbeats(beat=beat, broadcast=broadcast, timeout=timeout)
-    verdicts = {item.name: item.verdict.name for item in check(model, keep_going=True).properties}
+    verdicts = {item.name: item.verdict.name for item in check(model, keep_going=True, strategy="exact").properties}
     in_time = timeout > beat + broadcast
     assert verdicts == {"leader_stays": "holds" if in_time else "violated", "one_leader_a_term": "holds"}

@@ -31,7 +31,7 @@ MARKED = [pytest.param(*case, marks=[pytest.mark.full] if case[0] == "raft-tla" 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "values", "unbounded", "properties"), MARKED)
 def test_shipped_lemmas_prove_properties(name, values, unbounded, properties):
-    result = quorate.prove(find_model(name)(**values), properties=properties, unbounded=unbounded)
+    result = quorate.prove(find_model(name)(**values), properties=properties, unbounded=unbounded, generalize=False)
     assert isinstance(result.verdict, Proved), [(p.name, p.proof.status) for p in (*result.properties, *result.lemmas)]
     assert [prop.name for prop in result.properties] == properties
     assert all(lemma.proof.status == "inductive" for lemma in result.lemmas)
@@ -65,7 +65,7 @@ def needed():
 @pytest.mark.parametrize(("name", "values", "properties", "lemma"), list(needed()))
 def test_each_lemma_is_needed(name, values, properties, lemma):
     model = find_model(name)(**values)
-    result = quorate.prove(model, properties=properties, without=[lemma], explore_time=60)
+    result = quorate.prove(model, properties=properties, without=[lemma], explore_time=60, generalize=False)
     assert not isinstance(result.verdict, Proved)
     ctis = [goal.proof.cti for goal in (*result.properties, *result.lemmas) if goal.proof.cti is not None]
     assert ctis
@@ -85,7 +85,7 @@ def shipped():
 def test_lemmas_hold_in_all_reachable_states(name, model):
     lemma_model: type[Model] = type("Along", (model,), {"properties": list(model.model_lemmas())})
     values = {"paxos": {"ballots": 2}}.get(name, {})
-    result = quorate.check(lemma_model(**values))
+    result = quorate.check(lemma_model(**values), strategy="exact")
     assert result.verdict.name == "holds" or result.verdict.name == "holds within bounds"
     assert len(result.properties) == len(model.model_lemmas()) > 0
     assert result.states.distinct >= 80

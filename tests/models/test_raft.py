@@ -246,7 +246,7 @@ BOUNDS = [
 @pytest.mark.parametrize("bounds", BOUNDS, ids=str)
 def test_state_counts_match_reference(bounds):
     reference = Text(*(bounds[name] for name in ("servers", "max_term", "crashes", "max_log", "in_flight")))
-    assert counts(check(find_model("raft")(**bounds))) == search(reference)
+    assert counts(check(find_model("raft")(**bounds), strategy="exact")) == search(reference)
 
 
 @pytest.mark.slow
@@ -261,7 +261,7 @@ def test_state_counts_match_reference(bounds):
 def test_membership_state_counts_match_reference(bounds):
     reference = Members(*bounds.values())
     model = find_model("raft-membership")(members=bounds["servers"], **bounds)
-    assert counts(check(model)) == search(reference)
+    assert counts(check(model, strategy="exact")) == search(reference)
 
 
 @FULL
@@ -314,5 +314,5 @@ MUTANTS = [
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("broken", "name", "bounds"), MUTANTS, ids=lambda value: getattr(value, "__name__", None))
 def test_mutant_violates_expected_property(broken, name, bounds):
-    result = check(broken(**SMALL | bounds), properties=[name])
+    result = check(broken(**SMALL | bounds), properties=[name], strategy="exact")
     assert result.verdict.name == "violated"

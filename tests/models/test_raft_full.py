@@ -108,7 +108,7 @@ def test_suite_of_a_copy_passes_with_the_shipped_baseline(quorate, tmp_path, mon
 @pytest.mark.full
 def test_rules_add_no_states():
     parameters = {"servers": 2, "snapshots": True, "transfer": True, "pre_vote": True, "reads": 1, "late": 0}
-    monitored, plain = (check(model(**parameters)) for model in (raft_full.Rules, raft_full.RaftFull))
+    monitored, plain = (check(model(**parameters), strategy="exact") for model in (raft_full.Rules, raft_full.RaftFull))
     assert monitored.verdict.name == "holds within bounds"
     assert monitored.states == plain.states
 
@@ -162,4 +162,6 @@ def test_stall_is_also_caught_under_the_weaker_assumptions_of_recovery(name):
     variant = getattr(raft_full, name)
     planted = type(name, (variant, raft_full.Recovery), {"__module__": __name__})
     model = planted(**covering_searches(variant)[0]["parameters"])
-    check(model, properties=[variant.expected.property], threads=1).assert_violates(variant.expected.property)
+    check(model, properties=[variant.expected.property], threads=1, strategy="exact").assert_violates(
+        variant.expected.property
+    )

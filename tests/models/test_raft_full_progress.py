@@ -35,7 +35,9 @@ class OneEntryPerRequest(Recovery):
 
 @pytest.mark.full
 def test_a_batch_limit_is_no_stall():
-    assert check(OneEntryPerRequest(servers=2, fault_terms=3, fault_entries=2)).verdict.name == "holds"
+    assert (
+        check(OneEntryPerRequest(servers=2, fault_terms=3, fault_entries=2), strategy="exact").verdict.name == "holds"
+    )
 
 
 # The suite has one term of faults with a membership change, and at most two entries.
@@ -53,4 +55,4 @@ NEIGHBORS = [
 @pytest.mark.parametrize("parameters", NEIGHBORS, ids=str)
 def test_unedited_raft_recovers_just_outside_the_bounds_of_the_suite(membership, parameters):
     model = Recovery(servers=2, membership=membership, max_log=10, max_term=31, **parameters)
-    assert check(model, threads=1).verdict.name == "holds"
+    assert check(model, threads=1, strategy="exact").verdict.name == "holds"

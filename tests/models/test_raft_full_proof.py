@@ -78,6 +78,6 @@ def test_a_bug_breaks_the_lemma_that_rules_it_out(variant, membership, lemma, ac
 def test_lemmas_hold_in_a_search():
     names = [lemma.name for lemma in RaftFull.model_lemmas()]
     model = RaftFull(servers=2, max_log=2, late=0, membership="joint", snapshots=True, reads=1)
-    result = quorate.check(model, properties=names)
+    result = quorate.check(model, properties=names, strategy="exact")
     assert result.verdict.name == "holds within bounds"
     assert {prop.name for prop in result.properties} >= set(names)

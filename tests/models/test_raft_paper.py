@@ -19,8 +19,6 @@ from quorate.language.types.sampling import sample_value
 from quorate_invariants.raft_paper_lemmas import LEMMAS as RELEASED_LEMMAS
 from quorate_models.raft_paper import RaftPaper, VotesForOutdatedLog
 from quorate_models.raft_paper.model import RaftPaper as Figure2
-from quorate_reports.commands.check.options import CheckOptions
-from quorate_reports.commands.check.strategy import chosen_strategy
 from quorate_reports.commands.new.protocol_copy import protocol_files
 
 pytestmark = pytest.mark.slow
@@ -30,10 +28,6 @@ def run(folder, *words, code=Exit.HOLDS):
     result = subprocess.run([sys.executable, "-m", "quorate", *words], cwd=folder, capture_output=True, text=True)
     assert result.returncode == code, result.stdout + result.stderr
     return result.stdout
-
-
-def test_a_plain_check_chooses_its_engines():
-    assert chosen_strategy(CheckOptions("raft-paper"), RaftPaper()) == "auto"
 
 
 @pytest.mark.never_sampled
@@ -118,7 +112,7 @@ class CountsStaleReplies(RaftPaper):
 
 @pytest.mark.never_sampled
 def test_a_deep_bug_violates_a_lemma_in_a_short_run():
-    result = prove(CountsStaleReplies, generalize=True)
+    result = prove(CountsStaleReplies)
     [obligation] = result.diagnosis.obligations
     assert (result.exit_code, obligation.property) == (Exit.INCONCLUSIVE, "matches_were_held")
     assert obligation.trace.steps[-1].action == "on_append_reply"

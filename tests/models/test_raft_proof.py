@@ -66,7 +66,7 @@ def test_violated_property_of_a_variant_is_not_proved(model):
 )
 def test_lemmas_hold_in_a_search(parameters):
     names = [lemma.name for lemma in Raft.model_lemmas()]
-    result = quorate.check(Raft(**parameters), properties=names)
+    result = quorate.check(Raft(**parameters), properties=names, strategy="exact")
     assert result.verdict.name == "holds within bounds"
     assert {prop.name for prop in result.properties} >= set(names)
 

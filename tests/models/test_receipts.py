@@ -53,4 +53,4 @@ LIMITS = [
 @pytest.mark.parametrize(("name", "limit"), LIMITS)
 def test_declared_limitation_violates_its_property(name, limit, cache):
     model = find_model(name)(**limit.found_at)
-    check(model, properties=[limit.property], cache_dir=cache).assert_violates(limit.property)
+    check(model, properties=[limit.property], cache_dir=cache, strategy="exact").assert_violates(limit.property)

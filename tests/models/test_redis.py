@@ -110,7 +110,9 @@ def second_text(primaries, replicas, failures, elections, takeovers=0, *, bug=No
     ("replicas", "failures", "elections"), [(1, 1, 2), (2, 1, 1), pytest.param(1, 2, 2, marks=pytest.mark.full)]
 )
 def test_failover_state_counts_match_reference(replicas, failures, elections, cache):
-    states = check(RedisFailover(replicas=replicas, failures=failures, max_epoch=elections), cache_dir=cache).states
+    states = check(
+        RedisFailover(replicas=replicas, failures=failures, max_epoch=elections), cache_dir=cache, strategy="exact"
+    ).states
     assert (states.distinct, states.generated, states.depth) == second_text(3, replicas, failures, elections)
 
 
@@ -152,7 +154,7 @@ def test_violation_needs_every_shared_voter_to_forget_its_vote(primaries, restar
     assert restarts == 2 * (primaries // 2 + 1) - (primaries - 1)
     for count in (restarts - 1, restarts):
         model = ForgetfulVoter(primaries=primaries, restarts=count, max_epoch=1)
-        assert isinstance(check(model, cache_dir=cache).verdict, Violated) == (count == restarts)
+        assert isinstance(check(model, cache_dir=cache, strategy="exact").verdict, Violated) == (count == restarts)
 
 
 @pytest.mark.slow
@@ -162,5 +164,7 @@ def test_violation_needs_every_shared_voter_to_forget_its_vote(primaries, restar
 )
 def test_write_survives_failover_iff_all_replicas_acknowledged(replicas, wait, kept, cache):
     """Voters do not select the most up-to-date replica, so every replica must have the write."""
-    verdict = check(RedisReplication(replicas=replicas, wait=wait, max_epoch=1), cache_dir=cache).verdict
+    verdict = check(
+        RedisReplication(replicas=replicas, wait=wait, max_epoch=1), cache_dir=cache, strategy="exact"
+    ).verdict
     assert isinstance(verdict, Violated) != kept

@@ -55,7 +55,7 @@ class Gossips(AntiEntropy):
 @pytest.mark.parametrize(("nodes", "calls"), [(2, 1), (3, 3), (4, 4), (5, 6), (6, 8)])
 def test_best_case_on_complete_graph_matches_baker_shostak(nodes, calls):
     """For n >= 4, 2n - 4 calls are necessary and sufficient (Baker & Shostak, "Gossips and telephones", 1972)."""
-    trace = check(Gossips(nodes=nodes)).verdict.trace
+    trace = check(Gossips(nodes=nodes), strategy="exact").verdict.trace
     assert len(trace.steps) == calls + 1
 
 
@@ -63,7 +63,7 @@ def test_best_case_on_complete_graph_matches_baker_shostak(nodes, calls):
 @pytest.mark.parametrize(("nodes", "calls"), [(3, 3), (4, 4), (5, 7), (6, 9)])
 def test_best_case_on_ring_matches_kleitman_shearer(nodes, calls):
     """A graph without a 4-cycle needs 2n - 3 calls (Kleitman & Shearer, "Further gossip problems", 1980)."""
-    trace = check(Gossips(nodes=nodes, topology="ring")).verdict.trace
+    trace = check(Gossips(nodes=nodes, topology="ring"), strategy="exact").verdict.trace
     assert len(trace.steps) == calls + 1
     if nodes < 6:
         assert conversations(nodes, [(i, (i + 1) % nodes) for i in range(nodes)]) == calls

@@ -83,6 +83,6 @@ def test_pinned_counts_match_reference(pinned):
 @pytest.mark.full
 @pytest.mark.parametrize("model", [Scuttlebutt, EventualDelivery])
 def test_no_gap_is_proved_for_any_size(model):
-    result = quorate.prove(model, properties=["no_gap"], unbounded=list(model().parameters()))
+    result = quorate.prove(model, properties=["no_gap"], unbounded=list(model().parameters()), generalize=False)
     assert result.properties["no_gap"].proof.scope.is_any_size
     assert result.verdict.name == "proved"

@@ -46,7 +46,9 @@ def refuted_queries(suite, folder):
         for values in points:
             model = find_model(proof.spec)(**values)
             target = tempfile.mkdtemp(dir=folder)
-            prove(model, unbounded=unbounded, properties=proof.properties or None, save_queries=target).assert_proved()
+            prove(
+                model, unbounded=unbounded, properties=proof.properties or None, save_queries=target, generalize=False
+            ).assert_proved()
     return {path.name: path.read_text() for path in sorted(folder.glob("*/*.unsat.smt2"))}
 
 

@@ -34,6 +34,6 @@ def test_each_broken_variant_fails_within_the_bounds_of_a_correct_check(name):
 @pytest.mark.slow
 def test_figure2_monitor_flags_add_no_states():
     parameters = {"servers": 2, "max_term": 2, "crashes": 1, "in_flight": 1}
-    monitored, plain = (check(model(**parameters)) for model in (Figure2, Raft))
+    monitored, plain = (check(model(**parameters), strategy="exact") for model in (Figure2, Raft))
     assert monitored.verdict.name == "holds within bounds"
     assert monitored.states == plain.states

@@ -85,6 +85,7 @@ def test_checker_agrees_with_brute_force_refinement_check(cache):
         refines_voting = refines(Voting, PaxosVotes.as_voting)
 
     verdicts = {
-        model: check(model(**SMALL), cache_dir=cache).verdict for model in (PaxosVotes, VotingChooses, ForgetfulVotes)
+        model: check(model(**SMALL), cache_dir=cache, strategy="exact").verdict
+        for model in (PaxosVotes, VotingChooses, ForgetfulVotes)
     }
     assert [type(verdict) for verdict in verdicts.values()] == [Holds, Holds, Violated]

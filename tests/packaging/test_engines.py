@@ -27,12 +27,12 @@ def broken():
 @pytest.mark.parametrize("variant", list(broken())[:20])
 def test_violation_is_found_and_drawn_and_not_proved(variant):
     property_name, model = variant.expected.property, variant(**variant.expected.found_at)
-    result = check(model).assert_violates(property_name)
+    result = check(model, strategy="exact").assert_violates(property_name)
     assert f"{property_name} fails" in repr(result)
     assert ElementTree.fromstring(sequence_to_svg(build_diagram(result.trace))).tag.endswith("svg")
-    assert not prove(model, properties=[property_name], query_time=2, max_time=3, explore_time=0.1)
+    assert not prove(model, properties=[property_name], query_time=2, max_time=3, explore_time=0.1, generalize=False)
 
 
 @pytest.mark.parametrize("name", ["two-phase-commit", "paxos", "lock-server", "gossip", "raft-election"])
 def test_shipped_model_is_proved(name):
-    prove(find_model(name)).assert_proved()
+    prove(find_model(name), generalize=False).assert_proved()

@@ -106,7 +106,7 @@ def cover():
     result = report(*search, "--strategy", "cover")
     same((result["verdict"], result["covering"]["stored"]), ("holds within bounds", 723))
     # The exact search does not finish, so the other engines get their turns.
-    assert "Covering search" in quorate(*search)
+    same(report(*search)["strategy"], "cover")
 
 
 @step

@@ -68,8 +68,8 @@ def test_result_is_truthy_only_if_properties_hold():
     assert not check(Counter)
     assert not check(Counter, properties=["positive"], max_states=2)  # inconclusive
     assert not check(Still)  # vacuous
-    assert prove(Counter, properties=["positive"])
-    assert not prove(Counter)
+    assert prove(Counter, properties=["positive"], generalize=False)
+    assert not prove(Counter, generalize=False)
 
 
 def test_probability_result_is_indexed_by_name():
@@ -103,7 +103,7 @@ def test_result_repr_is_one_line_and_str_is_full_report():
     result = check(Counter)
     assert repr(result) == "<Counter: ✗ small fails after 5 steps>"
     assert "Never five." in str(result)
-    assert "\n" not in repr(check(Counter(most=3))) + repr(check(Still)) + repr(prove(Counter))
+    assert "\n" not in repr(check(Counter(most=3))) + repr(check(Still)) + repr(prove(Counter, generalize=False))
 
 
 def test_bounded_check_reports_depth_instead_of_state_count():
@@ -116,7 +116,7 @@ def test_passing_assertion_returns_result():
     assert check(Counter).assert_violates("small", steps=5).trace is not None
     assert check(Counter(most=3)).assert_holds().states.distinct == 4
     assert check(Counter, properties=["positive"]).assert_holds(complete=True).trace is None
-    assert prove(Counter, properties=["positive"]).assert_proved()
+    assert prove(Counter, properties=["positive"], generalize=False).assert_proved()
 
 
 @pytest.mark.parametrize(
@@ -130,7 +130,7 @@ def test_passing_assertion_returns_result():
         (lambda: check(Counter).assert_violates("smal"), r"smal was not checked \(checked: small and positive\)"),
         (lambda: check(Counter).assert_violates("small", steps=4), "after 5 steps, not after 4"),
         (lambda: check(Counter, properties=[]).assert_violates("small"), r"small was not checked \(checked: nothing\)"),
-        (lambda: prove(Counter).assert_proved(), "small"),
+        (lambda: prove(Counter, generalize=False).assert_proved(), "small"),
     ],
 )
 def test_failing_assertion_explains_mismatch(ask, said):

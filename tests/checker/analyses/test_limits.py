@@ -39,7 +39,7 @@ QUESTIONS = {
     "check, an audit": lambda: quorate.check(Ways, max_time=SECONDS, audit=True).exit_code,
     "check, along steps": lambda: quorate.check(Ways, max_time=SECONDS, along="go, ...").exit_code,
     "simulate": lambda: quorate.simulate(Ways, max_time=SECONDS).exit_code,
-    "prove": lambda: quorate.prove(Ways, max_time=SECONDS).exit_code,
+    "prove": lambda: quorate.prove(Ways, max_time=SECONDS, generalize=False).exit_code,
     "find lemmas": lambda: find_lemmas(Ways, max_time=SECONDS),
     "compare": lambda: compare(Ways, Ways, max_time=SECONDS),
     "show": lambda: state_graph(Ways, max_states=10),

@@ -97,7 +97,7 @@ def test_all_engines_handle_the_maximum_nesting_depth(kind, written):
     assert result.states.distinct >= 4
     prop = model.model_properties()[0]
     assert quorate.explain_property(prop, model.at(model.initial_states()[0])) is not None
-    assert quorate.prove(model, max_time=5).properties
+    assert quorate.prove(model, max_time=5, generalize=False).properties
 
 
 def test_long_chain_of_early_returns_is_accepted(written):

@@ -592,7 +592,7 @@ class Stopped(Even):
 
 
 def test_counterexample_to_induction_is_replayed_from_its_own_state():
-    result = prove(Even())
+    result = prove(Even(), generalize=False)
     cti = result.properties[0].proof.cti.trace
     still = rerun(Even(), cti)
     assert (type(still.outcome), still.exit_code) == (Still, Exit.INCONCLUSIVE)

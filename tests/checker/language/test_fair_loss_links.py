@@ -111,7 +111,7 @@ def test_losses_remove_messages_if_every_step_runs_in_cpython(name):
 def test_the_loss_that_a_step_invariant_forbids_removes_its_message():
     for result in (
         check(Announcement, properties=["shows_no_idle_step"]),
-        prove(Announcement, properties=["shows_no_idle_step"]),
+        prove(Announcement, properties=["shows_no_idle_step"], generalize=False),
     ):
         assert result.verdict.trace.steps[-1].state["net"] == {"#set": []}
 
@@ -143,7 +143,10 @@ def test_a_proof_for_any_size_can_include_the_loss_step():
         def sent_only_if_told(self):
             return all(self.told[m.dst] for m in self.net.of(self.News))
 
-    assert prove(SendsOnlyIfTold, properties=["sent_only_if_told"], unbounded=["Peer"]).verdict.name == "proved"
+    assert (
+        prove(SendsOnlyIfTold, properties=["sent_only_if_told"], unbounded=["Peer"], generalize=False).verdict.name
+        == "proved"
+    )
 
 
 def test_losses_can_deadlock():
@@ -162,7 +165,13 @@ def test_a_simulation_sees_a_loss():
 
 
 def test_a_lemma_may_treat_the_network_as_all_messages_ever_sent():
-    result = prove(Announcement, properties=["heard_only_if_told"], lemmas=[sent_exactly_if_told], for_any=["Peer"])
+    result = prove(
+        Announcement,
+        properties=["heard_only_if_told"],
+        lemmas=[sent_exactly_if_told],
+        for_any=["Peer"],
+        generalize=False,
+    )
     assert result.verdict.name == "proved"
 
 
@@ -170,10 +179,10 @@ def test_a_lemma_may_treat_the_network_as_all_messages_ever_sent():
 @pytest.mark.parametrize("name", ["stays_in_transit", "all_hear"])
 def test_a_proof_honors_losses(name):
     options = {"properties": [name], "lemmas": [sent_exactly_if_told], "for_any": ["Peer"]}
-    lossless = prove(Announcement(loss=False), **options)
+    lossless = prove(Announcement(loss=False), generalize=False, **options)
     assert lossless.verdict.name == "proved"
     assert all(outcome.assumes_delivery for outcome in lossless.liveness)
-    assert prove(Announcement, **options).verdict.name != "proved"
+    assert prove(Announcement, generalize=False, **options).verdict.name != "proved"
 
 
 class ReadsInLargeClusters(Model):
@@ -205,7 +214,9 @@ def stays_sent(m):
 
 @pytest.mark.never_sampled
 def test_a_proof_for_any_size_sees_a_read_that_the_given_size_switches_off():
-    assert prove(ReadsInLargeClusters, lemmas=[stays_sent], unbounded=["size"]).verdict.name != "proved"
+    assert (
+        prove(ReadsInLargeClusters, lemmas=[stays_sent], unbounded=["size"], generalize=False).verdict.name != "proved"
+    )
 
 
 class Order(Enum):

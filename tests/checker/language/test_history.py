@@ -350,8 +350,8 @@ class Overflowing(Model):
 @pytest.mark.slow
 def test_a_failing_history_update_never_gives_a_proof():
     assert check(Overflowing).verdict.trace.property == "small"
-    assert prove(Overflowing, workers=1).verdict.trace.fault.kind == "range"
-    unexplored = prove(Overflowing, workers=1, explore_time=0)
+    assert prove(Overflowing, workers=1, generalize=False).verdict.trace.fault.kind == "range"
+    unexplored = prove(Overflowing, workers=1, explore_time=0, generalize=False)
     assert unexplored.verdict == unexplored.properties["small"].verdict == Inconclusive(HistoryMayFail())
 
 
@@ -360,7 +360,7 @@ def test_prove_sees_history():
     class Bounded(Logged):
         lemmas = [below_peak]
 
-    assert isinstance(prove(Bounded, workers=1).verdict, Proved)
+    assert isinstance(prove(Bounded, workers=1, generalize=False).verdict, Proved)
     assert "peak" in with_history(Bounded()).variables
 
     class Idle(Model):
@@ -375,7 +375,7 @@ def test_prove_sees_history():
         def zero(self):
             return self.n == 0
 
-    assert isinstance(prove(Idle, workers=1).verdict, Vacuous)
+    assert isinstance(prove(Idle, workers=1, generalize=False).verdict, Vacuous)
 
 
 def test_a_subclass_is_compared_with_its_base():

@@ -105,7 +105,7 @@ class Answering(Shop):
 
 
 def test_invariant_about_a_party_is_proved():
-    verdicts = {prop.name: prop.verdict for prop in prove(Answering).properties}
+    verdicts = {prop.name: prop.verdict for prop in prove(Answering, generalize=False).properties}
     assert isinstance(verdicts["only_the_shop_answers"], Proved)
 
 

@@ -155,11 +155,11 @@ def test_classes_keep_their_symmetry(load, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.never_sampled
 def test_classes_are_proved_for_any_size_unless_they_are_wrong(load):
-    result = prove(load(CLASSES), unbounded=["servers"])
+    result = prove(load(CLASSES), unbounded=["servers"], generalize=False)
     assert isinstance(result.verdict, Proved)
     assert all(item.proof.scope.free for item in result.properties)
     broken = load(CLASSES.replace("ballot > self", "ballot >= self").replace("n + 1", "n"), "broken")
-    assert isinstance(prove(broken, unbounded=["servers"]).verdict, Violated)
+    assert isinstance(prove(broken, unbounded=["servers"], generalize=False).verdict, Violated)
 
 
 @pytest.mark.slow_after_first

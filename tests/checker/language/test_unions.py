@@ -93,7 +93,7 @@ def test_trace_tags_union_values_and_can_be_replayed():
 
 
 def test_prove_decides_invariants_over_unions():
-    verdicts = {prop.name: prop.verdict for prop in prove(Unpaid).properties}
+    verdicts = {prop.name: prop.verdict for prop in prove(Unpaid, generalize=False).properties}
     assert isinstance(verdicts["only_bills_are_got"], Proved)
     assert isinstance(verdicts["all_is_paid"], Violated)
 

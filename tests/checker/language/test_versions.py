@@ -274,7 +274,7 @@ class Odds(Clock):
 @pytest.mark.parametrize(
     "asked",
     [
-        lambda: prove(Register),
+        lambda: prove(Register, generalize=False),
         lambda: how_likely(Odds),
         lambda: MonitorAutomaton(Register()).interpreter.validate_names(Event(1, None, {}, {"version": 3}, "")),
     ],

@@ -166,8 +166,10 @@ def test_a_proof_for_any_late_ignores_the_bound():
             return all(self.network.count(m) <= 1 for m in self.network.of(self.Ask))
 
     assert check(Overtaking).verdict.name == "holds within bounds"
-    assert prove(Overtaking, for_any=["late"], properties=["one_in_transit"]).verdict.name == "violated"
-    proof = prove(Call, for_any=["late", "clients"])
+    assert (
+        prove(Overtaking, for_any=["late"], properties=["one_in_transit"], generalize=False).verdict.name == "violated"
+    )
+    proof = prove(Call, for_any=["late", "clients"], generalize=False)
     assert proof.verdict.name == "proved"
     assert not proof.possible_failures
 
@@ -183,7 +185,7 @@ class Burst(Call):
 @pytest.mark.slow
 @pytest.mark.never_sampled
 def test_a_proof_for_any_late_does_not_hide_an_overflow():
-    proof = prove(Burst, for_any=["late"], workers=1)
+    proof = prove(Burst, for_any=["late"], workers=1, generalize=False)
     assert proof.verdict.name == "violated"
     assert is_network_full(proof.verdict.trace)
 

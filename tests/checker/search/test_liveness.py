@@ -137,8 +137,8 @@ def test_prove_skips_temporal_properties_unless_named_and_bmc_rejects_them():
     class Both(Counter):
         properties = [high, small]
 
-    assert [item.name for item in prove(Both(limit=4)).properties] == ["small"]
-    assert [item.name for item in prove(Both(limit=4), properties=["high"]).properties] == ["high"]
+    assert [item.name for item in prove(Both(limit=4), generalize=False).properties] == ["small"]
+    assert [item.name for item in prove(Both(limit=4), properties=["high"], generalize=False).properties] == ["high"]
     with pytest.raises(ParameterError):
         quorate.bounded_check(Both(limit=4), properties=["high"], max_depth=3)
 

@@ -158,10 +158,10 @@ class Idle(Model):
 
 @pytest.mark.slow
 def test_a_vacuous_proof_does_not_pass_if_its_vacuity_check_is_cut_short(monkeypatch):
-    assert prove(Idle, workers=1).exit_code == Exit.VACUOUS
+    assert prove(Idle, workers=1, generalize=False).exit_code == Exit.VACUOUS
     original = session._vacuity_reason
     monkeypatch.setattr(session, "_vacuity_reason", lambda model, states, _: original(model, states, lambda: True))
-    result = prove(Idle, workers=1)
+    result = prove(Idle, workers=1, generalize=False)
     assert result.exit_code == Exit.INCONCLUSIVE
     assert "vacuity check" in str(result)
 
@@ -253,9 +253,9 @@ class Overflowing(Model):
 
 @pytest.mark.slow
 def test_a_proof_says_that_it_did_not_search_for_a_failing_step(monkeypatch):
-    assert prove(Overflowing, workers=1).exit_code != Exit.HOLDS
+    assert prove(Overflowing, workers=1, generalize=False).exit_code != Exit.HOLDS
     press_ctrl_c_before(monkeypatch, session, "find_step_failure")
-    result = prove(Overflowing, workers=1)
+    result = prove(Overflowing, workers=1, generalize=False)
     assert result.possible_failures
     assert proof_result_to_data(result, reproduce="")["cut_short"] == ["the search for a failing step"]
     assert "Cut short: the search for a failing step" in str(result)

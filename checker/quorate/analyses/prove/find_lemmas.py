@@ -92,7 +92,7 @@ def find_lemmas(
         remaining = max(1.0, max_time - (time.perf_counter() - started))
         proof = prove(
             build, properties=names, lemmas=inference.lemmas, without=others, for_any=for_any, max_time=remaining,
-            explore_time=1.0, diagnosis_time=0, interrupted=stopped,
+            explore_time=1.0, diagnosis_time=0, generalize=False, interrupted=stopped,
         )  # fmt: skip
     proof = dataclasses.replace(proof, skipped=skipped_properties(build.model, properties))
     found = isinstance(proof.verdict, Proved)

@@ -86,7 +86,7 @@ def build_receipt(
     model = setup.load_model(setup.spec)
     with ModelBuild(model, setup.cache_dir) as build:
         on_progress("exploring the state space")
-        result = check(build, interrupted=interrupted)
+        result = check(build, strategy="exact", interrupted=interrupted)
         builder = _ReceiptBuilder(setup, result)
         builder.findings += _findings_from_check(model, result)
         if not builder.findings and model._meta.model_lemmas():
@@ -104,7 +104,7 @@ def build_receipt(
             try:
                 builder.proof = prove(
                     build, for_any=for_any, max_time=seconds / 3, lemma_time=seconds / 12, workers=workers,
-                    diagnosis_time=0, interrupted=interrupted,
+                    diagnosis_time=0, generalize=False, interrupted=interrupted,
                 )  # fmt: skip
             except QuorateError as error:
                 log_if_bug(error)

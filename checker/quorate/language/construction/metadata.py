@@ -132,9 +132,11 @@ class InstanceMetadata(ClassMetadata):
     expands_properties = False
     """True if some properties are quantified over types whose values can be enumerated."""
 
-    def __init__(self, cls: Any, parameters_in_use: Mapping[str, Constant]) -> None:
+    def __init__(self, cls: Any, parameters_in_use: Mapping[str, Constant], given_parameters: tuple[str, ...]) -> None:
         super().__init__(cls)
         self.parameters_in_use = parameters_in_use
+        self.given_parameters = given_parameters
+        """The names of the parameters that were passed to the model, and not left at their defaults."""
 
     @property
     def parameter_values(self) -> dict[str, int | bool | str]:

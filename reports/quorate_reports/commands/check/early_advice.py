@@ -13,7 +13,7 @@ from quorate.host.optional_step import OptionalStep
 from quorate.language.loading.property_selection import select_properties
 from quorate_reports.cli.progress import ProgressLine
 from quorate_reports.commands.check.next_commands import with_commands
-from quorate_reports.commands.check.strategy import chosen_strategy, needs_exact_search
+from quorate_reports.commands.check.strategy import chosen_strategy
 from quorate_reports.text.console import WARN, TextPage
 from quorate_reports.text.result import write_size_advice
 from quorate_reports.text.values import printable
@@ -22,7 +22,6 @@ if TYPE_CHECKING:
     from quorate_reports.commands.check.options import CheckOptions
 
 ADVICE_SECONDS = 5.0
-USE_AUTO = "Add --strategy auto, which may finish sooner, but gives up exact counts and shortest counterexamples."
 
 
 @dataclass
@@ -70,8 +69,7 @@ class EarlyAdvice:
         options = self.options
         selected = select_properties(build.model, options.only or None)
         advice = advise_on_size(build, selected)
-        offers_auto = chosen_strategy(options, build.model) == "exact" and not needs_exact_search(options)
-        if not (advice or offers_auto or progress.symmetry_breaks):
+        if not (advice or progress.symmetry_breaks):
             return
         self.errors.line(("note: ", WARN), "this search is large, and continues.")
         for asymmetry in progress.symmetry_breaks:
@@ -79,8 +77,6 @@ class EarlyAdvice:
             self.errors.line(printable(text), indent=2, hang=2)
         if advice is not None:
             # `auto` tries lower bounds by itself.
-            is_auto = chosen_strategy(options, build.model) == "auto"
+            is_auto = chosen_strategy(options) == "auto"
             write_size_advice(self.errors, replace(advice, edits=()) if is_auto else advice)
-        if offers_auto:
-            self.errors.line(USE_AUTO, indent=2, hang=0)
         self.errors.flush()

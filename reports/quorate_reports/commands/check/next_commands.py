@@ -67,7 +67,7 @@ def suggest_next_steps(
             if options.store is not None:
                 return [_suggest_disk_search(options, params, "resume", options.store, "--resume")]
             simulate = shell_command("simulate", _CheckScopeOptions.from_check(options), params)
-            can_simulate = _can_simulate(result, options) and chosen_strategy(options, model) != "auto"
+            can_simulate = _can_simulate(result, options) and chosen_strategy(options) != "auto"
             if options.along is not None:
                 return [SuggestedCommand("simulate along", simulate)] if can_simulate else []
             options = replace(options, reduce=False, strategy=None)

@@ -56,7 +56,7 @@ class SuiteDraft:
         return {PurePosixPath(path.relative_to(folder).as_posix()): path.read_bytes() for path in sorted(paths)}
 
     def _searches(self) -> Iterator[str]:
-        result = quorate.check(self.model, strategy="auto", interrupted=self.interrupted)
+        result = quorate.check(self.model, interrupted=self.interrupted)
         if result.exit_code != Exit.HOLDS and not self.interrupted():
             message = f"{self.model.__name__} does not pass its check, so it has no baseline to record"
             raise UsageError(message, hint=shell.join_command(["quorate", "check", self.spec]))
@@ -89,7 +89,7 @@ class SuiteDraft:
         goals = [prop.name for prop in self.model._meta.model_properties() if prop._is_provable]
         if not goals or self.interrupted():
             return
-        result = quorate.prove(self.model, generalize=True, diagnosis_time=0, interrupted=self.interrupted)
+        result = quorate.prove(self.model, diagnosis_time=0, interrupted=self.interrupted)
         if result.exit_code == Exit.HOLDS and result.unbounded:
             yield self._check_table("proof", dict.fromkeys(result.unbounded, "any")) + '\nengine = "prove"'
         elif not self.interrupted():

@@ -23,6 +23,7 @@ from quorate.language.loading.fault_budgets import FaultBudgets, load_with_fault
 from quorate.language.loading.finder import find_invariant, split_spec
 from quorate.language.loading.parameter_sweeps import parse_parameters, split_unbounded_params
 from quorate.language.model import with_history
+from quorate.language.types.base import UNSET
 from quorate_reports.cli.options import (
     ENGINE,
     LIMITS,
@@ -188,7 +189,7 @@ class ProveCommand:
                 f"a proof takes one value of each parameter, not a sweep over {', '.join(points.swept)}",
                 hint="use -p NAME=any to prove all values at once",
             )
-        instance = model(**points.points[0])
+        instance = self.given = model(**points.points[0])
         if self.mode != "--engine bmc":
             instance = with_history(instance)
         if self.unbounded and self.mode != "--engine induction":
@@ -208,20 +209,15 @@ class ProveCommand:
     # -- modes
 
     def _run_induction(self, instance: Model, reproduce: str) -> int:
-        # Imported lazily because it loads z3, which `--help` does not need.
-        from quorate.analyses.prove.prove import prove_with_defaults
-
         result: ProofResult = self._run_with_progress(
-            prove_with_defaults,
-            instance,
+            quorate.prove,
+            self.given,
             properties=self.options.invariants or None,
             lemmas=self._selected_lemmas(instance),
             without=self.options.without,
             unbounded=self.unbounded,
             save_queries=self.options.save_queries,
-            assignments=self.options.parameters,
-            # New lemmas would mask the effect of --without and --k.
-            infers_lemmas=not (self.options.no_infer or self.options.without) and self.options.k is None,
+            lemma_time=0.0 if self.options.no_infer else UNSET,
             **self.limits,
         )
         if result.diagnosis.error is not None:

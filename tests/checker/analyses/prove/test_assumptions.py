@@ -137,7 +137,7 @@ class FailsWithMany(Lock):
 
 
 def proved(model, **options):
-    return prove(model, workers=1, **options)
+    return prove(model, workers=1, generalize=False, **options)
 
 
 def test_proof_rules_out_assertion_failure():

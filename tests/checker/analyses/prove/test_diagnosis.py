@@ -137,7 +137,7 @@ def only_obligation(result):
 
 
 def test_a_false_lemma_is_named_with_its_action_and_a_shortest_trace():
-    result = quorate.prove(LoadsEarly, workers=1)
+    result = quorate.prove(LoadsEarly, workers=1, generalize=False)
     obligation = only_obligation(result)
     assert (obligation.property, obligation.actions, obligation.finding) == ("armed_first", ("load",), Finding.FALSE)
     assert [step.action for step in obligation.trace.steps[1:]] == ["load"]
@@ -149,8 +149,8 @@ def test_a_false_lemma_is_named_with_its_action_and_a_shortest_trace():
 
 @pytest.mark.slow
 def test_a_write_that_bypasses_a_history_update_is_located():
-    assert quorate.prove(Gauge, workers=1)
-    result = quorate.prove(BypassesHook, workers=1)
+    assert quorate.prove(Gauge, workers=1, generalize=False)
+    result = quorate.prove(BypassesHook, workers=1, generalize=False)
     bypass = only_obligation(result).bypass
     assert (bypass.variable, bypass.hook, bypass.history) == ("level", "set_level", "peak")
     lines, first = inspect.getsourcelines(BypassesHook)
@@ -170,7 +170,7 @@ def test_a_true_lemma_without_support_is_not_inductive():
             require(self.is_jammed)
             self.is_loaded = True
 
-    obligation = only_obligation(quorate.prove(Jams, workers=1))
+    obligation = only_obligation(quorate.prove(Jams, workers=1, generalize=False))
     assert (obligation.property, obligation.actions) == ("armed_first", ("slip",))
     assert obligation.finding is Finding.NOT_INDUCTIVE
     assert obligation.trace.steps[0].state["is_jammed"]
@@ -193,12 +193,12 @@ class Counter(Model):
 @pytest.mark.slow
 @pytest.mark.never_sampled
 def test_a_violation_at_a_raised_bound_refutes_a_claim_for_all_bounds():
-    result = quorate.prove(Counter, unbounded=["max_count"], workers=1)
+    result = quorate.prove(Counter, unbounded=["max_count"], workers=1, generalize=False)
     assert isinstance(result.verdict, Violated)
     assert result.parameters == {"max_count": 2}
     assert not result.is_smallest
     # Without that claim, the proof for the given bound stands.
-    assert quorate.prove(Counter, for_any=["max_count"], workers=1)
+    assert quorate.prove(Counter, for_any=["max_count"], workers=1, generalize=False)
 
 
 @pytest.mark.slow
@@ -207,14 +207,14 @@ def test_a_failure_beyond_the_small_sizes_has_no_small_counterexample():
         def stays_small(self):
             return self.count < 50
 
-    result = quorate.prove(Large, unbounded=["max_count"], workers=1)
+    result = quorate.prove(Large, unbounded=["max_count"], workers=1, generalize=False)
     obligation = only_obligation(result)
     assert (obligation.finding, obligation.trace) == (Finding.NO_SMALL_COUNTEREXAMPLE, None)
     assert not result
 
 
 def test_only_a_lemma_can_be_proved():
-    result = quorate.prove(Tank, properties=["peak_is_safe"], workers=1)
+    result = quorate.prove(Tank, properties=["peak_is_safe"], workers=1, generalize=False)
     assert [item.name for item in result.properties] == ["peak_is_safe"]
     assert result
 
@@ -258,7 +258,7 @@ def test_equal_thresholds_are_one_quorum(is_enough, is_proved):
         def majority_acked(self):
             return not self.decided or len(self.acks) >= self.servers // 2 + 1
 
-    assert bool(quorate.prove(Acks, unbounded=["servers"], workers=1)) == is_proved
+    assert bool(quorate.prove(Acks, unbounded=["servers"], workers=1, generalize=False)) == is_proved
 
 
 def doubled_count_exceeds_all(m):
@@ -282,5 +282,5 @@ def test_a_lemma_that_is_false_initially_names_no_action():
     class StartsLoaded(LoadsEarly):
         is_loaded = Bool(init=True)
 
-    obligation = only_obligation(quorate.prove(StartsLoaded, workers=1))
+    obligation = only_obligation(quorate.prove(StartsLoaded, workers=1, generalize=False))
     assert (obligation.property, obligation.actions, obligation.finding) == ("armed_first", (), Finding.FALSE)

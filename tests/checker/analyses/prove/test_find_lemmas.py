@@ -143,7 +143,7 @@ SHIPPED = [("two-phase-commit", "consistent"), ("lock-server", "mutual_exclusion
 )
 def test_inferred_lemmas_prove_goal(name, goal):
     model = OWN[name]() if name in OWN else find_model(name)()
-    assert not isinstance(quorate.prove(model, properties=[goal], lemmas=[]).verdict, Proved)
+    assert not isinstance(quorate.prove(model, properties=[goal], lemmas=[], generalize=False).verdict, Proved)
     result = quorate.find_lemmas(model, max_time=200)
     assert result.found, result.reason
     assert result.candidates > result.survived > 0
@@ -153,7 +153,7 @@ def test_inferred_lemmas_prove_goal(name, goal):
     lemmas = load_properties(text, f"pasted for {name}", {})
     assert [lemma.name for lemma in lemmas] == [lemma.name for lemma in result.lemmas]
     assert not {lemma.name for lemma in model.model_lemmas()} & {lemma.name for lemma in lemmas}
-    proof = quorate.prove(model, properties=[goal], lemmas=lemmas)
+    proof = quorate.prove(model, properties=[goal], lemmas=lemmas, generalize=False)
     assert isinstance(proof.verdict, Proved)
 
 
@@ -267,7 +267,7 @@ class Prices(Model):
 @pytest.mark.slow
 @pytest.mark.parametrize(("model", "free"), [(Panel, ("judges",)), (Prices, ("shelves", "revisions"))])
 def test_inferred_lemmas_prove_any_size(model, free):
-    result = prove(model, generalize=True, workers=1)
+    result = prove(model, workers=1)
     assert result
     assert (result.unbounded, result.tried) == (free, ())
 

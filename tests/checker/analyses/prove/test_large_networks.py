@@ -56,23 +56,23 @@ def verdicts(result):
 
 @pytest.mark.parametrize(("for_any", "expected"), [(["servers"], "proved"), ([], "inconclusive")])
 def test_a_search_refutes_the_goals_without_a_parameterized_proof(for_any, expected):
-    result = prove(Announcements, for_any=for_any, workers=1)
+    result = prove(Announcements, for_any=for_any, workers=1, generalize=False)
     assert verdicts(result) == {"only_seven_is_sent": expected, "nothing_is_heard": "violated"}
     assert [step.action for step in result.verdict.trace.steps[1:]] == ["announce", "hear"]
 
 
 def test_a_false_goal_is_undecided_without_a_search():
-    result = prove(Announcements, explore_time=0, workers=1)
+    result = prove(Announcements, explore_time=0, workers=1, generalize=False)
     assert verdicts(result)["nothing_is_heard"] == "inconclusive"
     assert "too many possible elements" in result.verdict.reason
 
 
 def test_a_refused_loop_is_retried_at_a_fixed_length():
-    result = prove(Journal, without=["nothing_is_heard"], for_any=["servers", "length"], workers=1)
+    result = prove(Journal, without=["nothing_is_heard"], for_any=["servers", "length"], workers=1, generalize=False)
     assert result.verdict.name == "proved"
     assert result.unbounded == ("servers",)
 
 
 def test_a_model_that_cannot_be_searched_keeps_its_parameterized_proofs():
-    result = prove(Unsearchable, for_any=["servers"], workers=1)
+    result = prove(Unsearchable, for_any=["servers"], workers=1, generalize=False)
     assert verdicts(result) == {"only_seven_is_sent": "proved", "nothing_is_heard": "inconclusive"}

@@ -69,7 +69,7 @@ class Copies(Model):
 
 @pytest.mark.full
 def test_log_replication_is_proved_for_any_number_of_backups():
-    result = quorate.prove(Copies, for_any=["backups", "longest"], lemma_time=20)
+    result = quorate.prove(Copies, for_any=["backups", "longest"], lemma_time=20, generalize=False)
     assert isinstance(result.verdict, Proved)
     assert (result.unbounded, result.tried, len(result.found)) == (("backups", "longest"), (), 1)
 
@@ -115,10 +115,12 @@ class Cinema(Model):
 @pytest.mark.full
 def test_counting_invariant_is_proved_for_any_number_of_guests():
     free = ["seats", "guests"]
-    result = quorate.prove(Cinema, properties=["never_oversold"], for_any=free, lemma_time=20)
+    result = quorate.prove(Cinema, properties=["never_oversold"], for_any=free, lemma_time=20, generalize=False)
     assert isinstance(result.verdict, Proved)
     assert (result.unbounded, result.tried) == (("seats", "guests"), ())
-    assert isinstance(quorate.prove(Cinema, properties=["a_seat_is_left"], for_any=free).verdict, Violated)
+    assert isinstance(
+        quorate.prove(Cinema, properties=["a_seat_is_left"], for_any=free, generalize=False).verdict, Violated
+    )
 
 
 def to_come(model):

@@ -78,7 +78,13 @@ def test_proved_invariants_and_inferred_lemmas_hold(seed):
         if not claims:
             continue
         result = quorate.prove(
-            drawn_model, properties=sorted(claims), for_any=["nodes"], lemma_time=5, explore_time=5, workers=1
+            drawn_model,
+            properties=sorted(claims),
+            for_any=["nodes"],
+            lemma_time=5,
+            explore_time=5,
+            workers=1,
+            generalize=False,
         )
         proved = {item.name for item in result.properties if isinstance(item.verdict, Proved)}
         # A violation is reported at the smallest size, where other claims may still hold.

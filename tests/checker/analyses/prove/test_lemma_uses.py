@@ -58,7 +58,7 @@ def model_with(uses, lemmas=(never_marked, never_allowed)):
 
 
 def prove(model, unbounded=(), **options):
-    return quorate.prove(model, unbounded=unbounded, workers=1, explore_time=0, **options)
+    return quorate.prove(model, unbounded=unbounded, workers=1, explore_time=0, generalize=False, **options)
 
 
 SIZES = [pytest.param((), id="fixed"), pytest.param(("nodes",), id="any", marks=pytest.mark.slow)]

@@ -108,4 +108,7 @@ class Quorums(Model):
 @pytest.mark.parametrize("model", [Mutex, Call, Quorums])
 @pytest.mark.parametrize(("waits", "verdict"), [(True, "proved"), (False, "violated")])
 def test_the_correct_model_is_proved_and_the_broken_one_is_not(model, waits, verdict):
-    assert prove(model(waits=waits), unbounded=["nodes"], lemma_time=20, workers=1).verdict.name == verdict
+    assert (
+        prove(model(waits=waits), unbounded=["nodes"], lemma_time=20, workers=1, generalize=False).verdict.name
+        == verdict
+    )

@@ -109,7 +109,7 @@ SIZES = ["nodes", "reads", "writes"]
 
 @pytest.mark.slow
 def test_a_proof_names_the_assumption_that_it_needs():
-    result = quorate.prove(ReadWrite, unbounded=SIZES, workers=1)
+    result = quorate.prove(ReadWrite, unbounded=SIZES, workers=1, generalize=False)
     assert result.verdict.name == "proved"
     assert result.scope.conditions == ("reads + writes > nodes",)
     assert not result.scope.is_any_size

@@ -47,13 +47,15 @@ class Hurried(Counter):
 
 @pytest.mark.slow
 def test_fifo_network_invariant_is_proved_for_any_size():
-    result = quorate.prove(Counter, for_any=["listeners", "latest"], lemma_time=20, workers=1)
+    result = quorate.prove(Counter, for_any=["listeners", "latest"], lemma_time=20, workers=1, generalize=False)
     assert isinstance(result.verdict, Proved)
     assert (result.unbounded, result.tried) == (("listeners", "latest"), ())
     for listeners in (1, 2, 3, 4):
         assert isinstance(quorate.check(Counter(listeners=listeners), z3_time=0).verdict, HoldsWithinBounds)
     assert isinstance(quorate.check(Hurried, z3_time=0).verdict, Violated)
-    assert not isinstance(quorate.prove(Hurried, for_any=["listeners", "latest"], workers=1).verdict, Proved)
+    assert not isinstance(
+        quorate.prove(Hurried, for_any=["listeners", "latest"], workers=1, generalize=False).verdict, Proved
+    )
 
 
 class Turn(Model):
@@ -90,6 +92,6 @@ class Turn(Model):
 
 @pytest.mark.full
 def test_token_uniqueness_over_fifo_network_is_proved():
-    result = quorate.prove(Turn, for_any=["clients"], lemma_time=20)
+    result = quorate.prove(Turn, for_any=["clients"], lemma_time=20, generalize=False)
     assert isinstance(result.verdict, Proved)
     assert (result.unbounded, result.tried) == (("clients",), ())

@@ -47,12 +47,12 @@ class Pushy(Line):
 
 @pytest.mark.slow
 def test_queue_head_lemma_is_inferred_for_any_size():
-    result = quorate.prove(Line, for_any=["customers"], lemma_time=20, workers=1)
+    result = quorate.prove(Line, for_any=["customers"], lemma_time=20, workers=1, generalize=False)
     assert isinstance(result.verdict, Proved)
     assert (result.unbounded, result.tried, len(result.found)) == (("customers",), (), 1)
     assert result.found[0].sentence == "If served of customer i is true, then the first entry of line is i."
     assert isinstance(quorate.check(Pushy, z3_time=0).verdict, Violated)
-    assert not isinstance(quorate.prove(Pushy, for_any=["customers"], workers=1).verdict, Proved)
+    assert not isinstance(quorate.prove(Pushy, for_any=["customers"], workers=1, generalize=False).verdict, Proved)
 
 
 class Tickets(Model):
@@ -86,7 +86,7 @@ class Tickets(Model):
 
 @pytest.mark.slow
 def test_ticket_uniqueness_is_proved_for_any_size():
-    result = quorate.prove(Tickets, for_any=["most", "room"], lemma_time=20, workers=1)
+    result = quorate.prove(Tickets, for_any=["most", "room"], lemma_time=20, workers=1, generalize=False)
     assert isinstance(result.verdict, Proved)
     assert (result.unbounded, result.tried) == (("most", "room"), ())
     assert any("range(0, m.most)" in lemma.source for lemma in result.found)

@@ -78,14 +78,14 @@ def statuses(result):
 
 def test_lemma_makes_invariant_inductive():
     # 3 -> 5 violates `not_five`, but `even` excludes 3.
-    alone = quorate.prove(Steps(), lemmas=[], workers=1)
+    alone = quorate.prove(Steps(), lemmas=[], workers=1, generalize=False)
     assert statuses(alone) == {"not_five": "not inductive"}
     assert alone.exit_code == Exit.INCONCLUSIVE
     cti = alone.properties[0].proof.cti
     assert [step.state for step in cti.trace.steps] == [{"x": 3}, {"x": 5}]
     assert cti.trace.steps[1].action == cti.action == "go"
     assert cti.reachable is False
-    helped = quorate.prove(Steps(), workers=1)
+    helped = quorate.prove(Steps(), workers=1, generalize=False)
     # `small` is not needed, so it is not listed.
     assert statuses(helped) == {"not_five": "inductive", "even": "inductive"}
     assert helped.properties[0].proof.lemmas == ("even",)
@@ -94,7 +94,7 @@ def test_lemma_makes_invariant_inductive():
 
 
 def test_cti_names_lemma_that_excludes_it():
-    result = quorate.prove(Steps(), without=["even"], workers=1)
+    result = quorate.prove(Steps(), without=["even"], workers=1, generalize=False)
     assert result.properties[0].proof.cti.contradicts == ("even",)
 
 
@@ -102,7 +102,7 @@ def test_invariant_implied_by_types_is_trivial():
     class Ranged(Steps):
         properties = [in_range]
 
-    assert statuses(quorate.prove(Ranged(), workers=1)) == {"in_range": "trivial"}
+    assert statuses(quorate.prove(Ranged(), workers=1, generalize=False)) == {"in_range": "trivial"}
 
 
 def test_step_invariant_is_proved():
@@ -110,7 +110,7 @@ def test_step_invariant_is_proved():
         properties = [moves]
 
     # Even the unreachable states 8 and 9 move (to 2 and 3), so no state stutters.
-    assert statuses(quorate.prove(Moving(), lemmas=[], workers=1)) == {"moves": "inductive"}
+    assert statuses(quorate.prove(Moving(), lemmas=[], workers=1, generalize=False)) == {"moves": "inductive"}
 
 
 class Wheel(Model):
@@ -137,7 +137,7 @@ class Wheel(Model):
 @pytest.mark.parametrize(("k", "status"), [(1, "not inductive"), (2, "not inductive"), (3, "inductive")])
 def test_k_induction(k, status):
     # The CTIs are 6 -> 7 and 5 -> 6 -> 7; 5 has no predecessor.
-    result = quorate.prove(Wheel(), k=k, workers=1)
+    result = quorate.prove(Wheel(), k=k, workers=1, generalize=False)
     proof = result.properties[0].proof
     assert (proof.status, proof.k) == (status, k)
     if proof.cti is not None:
@@ -150,7 +150,7 @@ def test_reachable_violation_is_not_reported_as_cti():
         def not_four(self):
             return self.x != 4
 
-    result = quorate.prove(Fails(), properties=["not_four"], workers=1)
+    result = quorate.prove(Fails(), properties=["not_four"], workers=1, generalize=False)
     assert statuses(result)["not_four"] == "violated"
     assert result.exit_code == Exit.SAFETY
     assert [step.state["x"] for step in result.verdict.trace.steps] == [0, 2, 4]
@@ -162,7 +162,7 @@ def test_violation_in_initial_state_is_reported():
         def not_zero(self):
             return self.x != 0
 
-    result = quorate.prove(Wrong(), properties=["not_zero"], workers=1)
+    result = quorate.prove(Wrong(), properties=["not_zero"], workers=1, generalize=False)
     assert statuses(result)["not_zero"] == "violated"
     assert len(result.verdict.trace.steps) == 1
 
@@ -187,7 +187,7 @@ def test_initial_state_dropped_by_constraint_is_not_a_violation():
         def never_high(self):
             return self.x < 5
 
-    result = quorate.prove(Dropped(), workers=1)
+    result = quorate.prove(Dropped(), workers=1, generalize=False)
     assert statuses(result) == {"never_high": "inductive"}
     assert quorate.check(Dropped()).exit_code == Exit.HOLDS
 
@@ -198,12 +198,12 @@ def test_proof_is_redone_when_its_lemma_fails():
         return self.x in (0, 2, 4)
 
     # `wrong` would support `not_five`, but 4 -> 6 violates it.
-    result = quorate.prove(Steps(), lemmas=[wrong], workers=1)
+    result = quorate.prove(Steps(), lemmas=[wrong], workers=1, generalize=False)
     assert statuses(result) == {"not_five": "not inductive", "wrong": "not inductive"}
 
 
 def test_timeout_gives_unknown():
-    result = quorate.prove(Steps(), max_time=1e-9, workers=1)
+    result = quorate.prove(Steps(), max_time=1e-9, workers=1, generalize=False)
     assert set(statuses(result).values()) == {"unknown"}
     assert result.exit_code == Exit.INCONCLUSIVE
 
@@ -216,14 +216,16 @@ def test_smt_encoding_respects_time_limit(monkeypatch):
             pass
 
     monkeypatch.setattr(ModelEncoding, "encode_step", endless)
-    result = quorate.prove(Steps(), max_time=0.5, workers=1)
+    result = quorate.prove(Steps(), max_time=0.5, workers=1, generalize=False)
     assert set(statuses(result).values()) == {"unknown"}
     bmc_result = quorate.bounded_check(Steps(), max_depth=3, max_time=0.5)
     assert bmc_result.verdict.name == "inconclusive"
 
 
 def test_interrupt_gives_unknown():
-    assert set(statuses(quorate.prove(Steps(), interrupted=lambda: True, workers=1)).values()) == {"unknown"}
+    assert set(statuses(quorate.prove(Steps(), interrupted=lambda: True, workers=1, generalize=False)).values()) == {
+        "unknown"
+    }
 
 
 def test_worker_crash_gives_unknown():
@@ -264,7 +266,7 @@ def test_cti_minimizes_non_default_values():
         def good(self):
             return all(self.bad[i] < 3 for i in self.N)
 
-    first = quorate.prove(Flags(), workers=1).properties[0].proof.cti.trace.steps[0].state
+    first = quorate.prove(Flags(), workers=1, generalize=False).properties[0].proof.cti.trace.steps[0].state
     assert len(first["flags"]["#set"]) == 1
     assert all(value == 0 for _, value in first["bad"]["#map"])
 
@@ -301,7 +303,7 @@ class Clock(Model):
 
 
 def test_invariant_is_proved_for_any_bound():
-    result = quorate.prove(Clock(), properties=["together"], unbounded=["most"], workers=1)
+    result = quorate.prove(Clock(), properties=["together"], unbounded=["most"], workers=1, generalize=False)
     assert statuses(result) == {"together": "inductive"}
     assert result.unbounded == ("most",)
     assert result.properties["together"].proof.for_any
@@ -310,8 +312,8 @@ def test_invariant_is_proved_for_any_bound():
 @pytest.mark.slow
 def test_invariant_that_depends_on_bound_is_not_generalized():
     # It is trivial for most=3, but 1000 ticks violate it.
-    assert statuses(quorate.prove(Clock(), properties=["below"], workers=1)) == {"below": "trivial"}
-    result = quorate.prove(Clock(), properties=["below"], unbounded=["most"], workers=1)
+    assert statuses(quorate.prove(Clock(), properties=["below"], workers=1, generalize=False)) == {"below": "trivial"}
+    result = quorate.prove(Clock(), properties=["below"], unbounded=["most"], workers=1, generalize=False)
     assert (result.verdict.name, result.tried) == ("inconclusive", ("most",))
     assert not result.properties["below"].proof.for_any
 
@@ -321,15 +323,15 @@ def test_unknown_or_non_numeric_unbounded_parameter_is_rejected():
         fast = Param(False)
 
     with pytest.raises(ParameterError, match="mots"):
-        quorate.prove(Clock(), unbounded=["mots"])
+        quorate.prove(Clock(), unbounded=["mots"], generalize=False)
     with pytest.raises(ParameterError, match="not an integer"):
-        quorate.prove(Moody(), unbounded=["fast"])
+        quorate.prove(Moody(), unbounded=["fast"], generalize=False)
 
 
 @pytest.mark.slow
 def test_properties_are_generalized_independently():
     """Regression: one property that depends on the bound prevented the parameterized proof of all others."""
-    result = quorate.prove(Clock(), for_any=["most"], workers=1)
+    result = quorate.prove(Clock(), for_any=["most"], workers=1, generalize=False)
     assert result.verdict.name == "proved"
     assert {item.name: item.proof.for_any for item in result.properties} == {"together": True, "below": False}
 
@@ -362,7 +364,7 @@ class Door(Model):
 
 
 def test_proof_is_vacuous_if_action_is_never_enabled():
-    result = quorate.prove(Door(), for_any=["people"], workers=1)
+    result = quorate.prove(Door(), for_any=["people"], workers=1, generalize=False)
     assert result.properties[0].proof.for_any
     assert result.exit_code == Exit.VACUOUS
     # An action that a parameter disables is assumed to be disabled on purpose.
@@ -427,7 +429,7 @@ TRUE = {"some_room", "last_is_small"}
 @pytest.mark.never_sampled
 def test_invariant_true_only_for_large_sizes_is_not_proved():
     # Regression: the size was replaced by a huge constant, which proved `no_page_is_full`.
-    result = quorate.prove(Pages(), unbounded=["size"], workers=1)
+    result = quorate.prove(Pages(), unbounded=["size"], workers=1, generalize=False)
     assert {item.name for item in result.properties if item.proof.for_any} == TRUE
     assert result.verdict.name == "violated"
     violated = set()
@@ -460,7 +462,7 @@ def test_proof_succeeds_when_model_is_too_wide_to_search():
         def bounded(self):
             return self.x <= self.most
 
-    assert quorate.prove(Wide(), unbounded=["most"], workers=1).verdict.name == "proved"
+    assert quorate.prove(Wide(), unbounded=["most"], workers=1, generalize=False).verdict.name == "proved"
 
 
 # -- bounded model checking
@@ -587,9 +589,9 @@ def test_prove_results_are_cached_for_later_checks(tmp_path):
         return {name: proof.lemmas for name, proof in prover._cached.proofs.items() if proof.status == "inductive"}
 
     # A proof with an explicit list of lemmas does not share the cache entry.
-    quorate.prove(Steps(), cache_dir=tmp_path, lemmas=Steps.model_lemmas())
+    quorate.prove(Steps(), cache_dir=tmp_path, lemmas=Steps.model_lemmas(), generalize=False)
     assert known() == {}
-    proved = quorate.prove(Steps(), cache_dir=tmp_path)
+    proved = quorate.prove(Steps(), cache_dir=tmp_path, generalize=False)
     assert known() == {result.name: result.proof.lemmas for result in proved.properties} != {}
     assert quorate.check(Steps(), z3_time=0.0, cache_dir=tmp_path).properties[0].proof.status == "inductive"
 
@@ -643,7 +645,7 @@ def test_proof_cache_key_includes_initial_states(tmp_path, ask, good, bad):
     if ask == "check":
         quorate.check(good, z3_time=30.0, cache_dir=tmp_path)
     else:
-        quorate.prove(good, cache_dir=tmp_path)
+        quorate.prove(good, cache_dir=tmp_path, generalize=False)
     assert quorate.check(good, z3_time=0.0, cache_dir=tmp_path).properties[0].proof.status == "inductive"
     result = quorate.check(bad, max_depth=2, z3_time=30.0, cache_dir=tmp_path)
     assert result.properties[0].proof.status not in ("inductive", "trivial")
@@ -664,7 +666,7 @@ def test_unsupported_temporal_property_does_not_block_proof(tmp_path):
         def told(self):
             return self.n.bit_count()
 
-    (result,) = quorate.prove(Odd(), cache_dir=tmp_path).properties
+    (result,) = quorate.prove(Odd(), cache_dir=tmp_path, generalize=False).properties
     assert result.proof.status == "inductive"
 
 
@@ -685,7 +687,7 @@ def test_no_property_is_compiled_when_nothing_is_provable(tmp_path, monkeypatch)
     monkeypatch.setattr(
         ModelBuild, "system", lambda build, chosen=None: compiled.append(chosen) or system(build, chosen)
     )
-    result = quorate.prove(OnlyInTheEnd, cache_dir=tmp_path)
+    result = quorate.prove(OnlyInTheEnd, cache_dir=tmp_path, generalize=False)
     assert not result.properties
     assert compiled
     assert not any(compiled)

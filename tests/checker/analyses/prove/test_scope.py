@@ -319,7 +319,7 @@ def test_an_invalid_declaration_restricts_the_scope(model):
 
 @pytest.mark.slow
 def test_a_history_variable_cannot_restrict_the_scope():
-    assert quorate.prove(SpareHistory, unbounded=["k"], workers=1).exit_code == Exit.INCONCLUSIVE
+    assert quorate.prove(SpareHistory, unbounded=["k"], workers=1, generalize=False).exit_code == Exit.INCONCLUSIVE
 
 
 class FiveNodes(Model):
@@ -342,7 +342,7 @@ class ThreeNodes(FiveNodes):
 @pytest.mark.slow
 def test_a_hidden_node_type_of_another_size_is_refused():
     with pytest.raises(quorate.LoadError, match="Q029"):
-        quorate.prove(ThreeNodes, for_any=["N"], workers=1)
+        quorate.prove(ThreeNodes, for_any=["N"], workers=1, generalize=False)
 
 
 class Bounded(Model):
@@ -411,9 +411,9 @@ class Related(Model):
 
 @pytest.mark.slow
 def test_a_relation_between_parameters_is_part_of_the_scope():
-    both = quorate.prove(Related, unbounded=["k", "spare"], workers=1)
+    both = quorate.prove(Related, unbounded=["k", "spare"], workers=1, generalize=False)
     assert (both.scope.conditions, both.unbounded) == (("0 <= k - spare",), ())
-    one = quorate.prove(Related, unbounded=["spare"], workers=1).scope
+    one = quorate.prove(Related, unbounded=["spare"], workers=1, generalize=False).scope
     assert (one.restrictions, one.fixed) == (("0 <= spare <= 3",), (("k", 3),))
 
 
@@ -509,7 +509,7 @@ class HidesNodeType(PairOfMarks):
 def test_two_node_types_of_one_name_have_no_parameterized_proof():
     with pytest.raises(quorate.LoadError, match="Q029"):
         quorate.check(HidesNodeType(nodes=1, threshold=50))
-    result = quorate.prove(HidesNodeType, unbounded=["nodes", "threshold"], workers=1)
+    result = quorate.prove(HidesNodeType, unbounded=["nodes", "threshold"], workers=1, generalize=False)
     assert not result
     assert "two node types" in result.refused[0].message
 

@@ -75,9 +75,9 @@ def test_a_time_limit_does_not_lower_the_budget_of_lemma_inference(max_time):
 
 @pytest.mark.slow
 def test_a_live_action_that_validation_did_not_compare_is_reported(monkeypatch):
-    assert prove(Lock, unbounded=["Client"]).uncompared == ()
+    assert prove(Lock, unbounded=["Client"], generalize=False).uncompared == ()
     monkeypatch.setattr(InstanceSampler, "run_action", lambda *_: None)
-    result = prove(Lock, unbounded=["Client"])
+    result = prove(Lock, unbounded=["Client"], generalize=False)
     assert result.uncompared == ("acquire",)
     assert "could not compare acquire with Python" in str(result)
 
@@ -119,8 +119,8 @@ class StuckRelay(Relay):
 @pytest.mark.slow
 def test_the_uses_of_uses_are_tried_before_all_lemmas_and_a_failure_is_named_at_once():
     messages = []
-    result = prove(Relay, unbounded=["Client"], on_progress=messages.append).assert_proved()
+    result = prove(Relay, unbounded=["Client"], on_progress=messages.append, generalize=False).assert_proved()
     assert [str(hint).partition("write ")[2] for hint in result.incomplete_uses] == ['uses=["y_is_off", "z_is_off"]']
     assert not any(isinstance(message, ProofNotice) for message in messages)
-    prove(StuckRelay, unbounded=["Client"], on_progress=messages.append)
+    prove(StuckRelay, unbounded=["Client"], on_progress=messages.append, generalize=False)
     assert next(text for text in messages if isinstance(text, ProofNotice)).startswith("x_is_off after relay")

@@ -101,7 +101,7 @@ class Quota(Model):
 @pytest.mark.slow
 @pytest.mark.parametrize(("model", "size"), [(Bank, "accounts"), (Post, "accounts"), (Quota, "users")])
 def test_sum_invariant_is_proved_for_any_number_of_nodes(model, size):
-    result = quorate.prove(model, for_any=[size], lemma_time=20, workers=1)
+    result = quorate.prove(model, for_any=[size], lemma_time=20, workers=1, generalize=False)
     assert isinstance(result.verdict, Proved)
     assert (result.unbounded, result.tried) == ((size,), ())
     for nodes in (1, 2, 3, 4):
@@ -112,7 +112,7 @@ def test_sum_invariant_is_proved_for_any_number_of_nodes(model, size):
 @pytest.mark.never_sampled
 @pytest.mark.parametrize("model", [GenerousBank, LeakyPost])
 def test_sum_that_is_not_conserved_is_reported_as_violated(model):
-    result = quorate.prove(model, properties=["money_stays"], for_any=["accounts"], workers=1)
+    result = quorate.prove(model, properties=["money_stays"], for_any=["accounts"], workers=1, generalize=False)
     assert isinstance(result.verdict, Violated)
 
 
@@ -123,6 +123,6 @@ def test_sum_bound_that_holds_for_two_nodes_is_violated_with_three():
             """True of two accounts."""
             return sum(self.balance[a] for a in self.Account) <= 4
 
-    result = quorate.prove(Two, properties=["as_much_as_two_have"], for_any=["accounts"], workers=1)
+    result = quorate.prove(Two, properties=["as_much_as_two_have"], for_any=["accounts"], workers=1, generalize=False)
     assert isinstance(result.verdict, Violated)
     assert result.parameters["accounts"] == 3

@@ -136,4 +136,7 @@ def test_a_proof_is_vacuous_only_if_no_parameter_disables_the_dead_action(fixed,
         def all_are_members(self):
             return all(self.member[i] for i in self.Server)
 
-    assert quorate.prove(MembersStay(fixed=fixed), unbounded=["servers"], workers=1).verdict.name == verdict
+    assert (
+        quorate.prove(MembersStay(fixed=fixed), unbounded=["servers"], workers=1, generalize=False).verdict.name
+        == verdict
+    )

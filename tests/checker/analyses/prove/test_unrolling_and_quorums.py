@@ -83,7 +83,7 @@ class BeyondMachineIntegers(Successor):
 
 @pytest.mark.parametrize("name", ["quotient_is_small", "minimum_is_large", "loop_is_short"])
 def test_no_bound_follows_from_the_range_of_machine_integers(name):
-    assert prove(BeyondMachineIntegers, properties=[name], for_any=["top"], workers=1).unbounded == ()
+    assert prove(BeyondMachineIntegers, properties=[name], for_any=["top"], workers=1, generalize=False).unbounded == ()
 
 
 class DistantRanges(Model):
@@ -118,11 +118,11 @@ class DistantRanges(Model):
 
 @pytest.mark.parametrize("name", ["element_is_small", "element_is_large", "even_element_is_small", "count_is_small"])
 def test_a_loop_variable_can_exceed_the_range_of_machine_integers(name):
-    assert prove(DistantRanges, properties=[name], for_any=["top"], workers=1).unbounded == ()
+    assert prove(DistantRanges, properties=[name], for_any=["top"], workers=1, generalize=False).unbounded == ()
 
 
 def test_the_length_of_an_unrolled_sequence_stays_fixed():
     without = sorted(names(Unrolled, are_true=False))
-    result = prove(Unrolled, without=without, for_any=["nodes", "length"], workers=1)
+    result = prove(Unrolled, without=without, for_any=["nodes", "length"], workers=1, generalize=False)
     assert result.unbounded == ("nodes",)
     assert result.only_at == (("length", 2),)

@@ -320,7 +320,7 @@ class Highest(Nodes):
 
 @pytest.mark.parametrize("for_any", [(), ("nodes",)])
 def test_max_with_default_none_is_supported_in_proofs(for_any):
-    assert isinstance(quorate.prove(Highest, for_any=for_any, workers=1).verdict, Proved)
+    assert isinstance(quorate.prove(Highest, for_any=for_any, workers=1, generalize=False).verdict, Proved)
 
 
 class Levels(Nodes):
@@ -351,7 +351,7 @@ def test_model_that_needs_concrete_sizes_is_refused_without_an_error():
 
 @pytest.mark.slow
 def test_violation_that_needs_five_nodes_is_found():
-    result = quorate.prove(Power, for_any=["nodes"])
+    result = quorate.prove(Power, for_any=["nodes"], generalize=False)
     assert (result.verdict.name, result.parameters["nodes"]) == ("violated", 5)
 
 

@@ -279,10 +279,12 @@ def test_names_select_checks_and_folders_and_leave_json_names_alone(quorate):
 
 
 @pytest.mark.slow
-def test_python_proof_generalizes_only_on_request():
+def test_python_proof_generalizes_the_parameters_that_are_not_given():
     options = {"properties": ["unique"], "workers": 1}
-    assert not prove(find_model("lock.py"), **options).assert_proved().scope.free
-    assert prove(find_model("lock.py"), generalize=True, **options).assert_proved().scope.is_any_size
+    lock = find_model("lock.py")
+    assert not prove(lock, generalize=False, **options).assert_proved().scope.free
+    assert not prove(lock(**lock()._meta.parameters_in_use), **options).assert_proved().scope.free
+    assert prove(find_model("lock.py"), **options).assert_proved().scope.is_any_size
 
 
 @pytest.mark.slow

@@ -99,7 +99,7 @@ def test_counterexample_of_the_prover_is_a_finding_only_at_a_larger_size(tmp_pat
     # Direct the prover to the failing instance, which its own choice of instances may miss.
     monkeypatch.setattr(
         "quorate.extensions.receipt.receipt.prove",
-        lambda build, **options: prove(build.with_parameters({"Guest": failing}), workers=1),
+        lambda build, **options: prove(build.with_parameters({"Guest": failing}), workers=1, generalize=False),
     )
     path = tmp_path / "design.py"
     path.write_text(room("count = Int(0, 99, init=0)", "self.count += 1", f"self.count <= {most}"))

@@ -43,13 +43,13 @@ class Wrong(Count):
 
 @pytest.mark.slow
 def test_prove_accepts_unbounded_integers():
-    assert isinstance(prove(Count).verdict, Proved)
+    assert isinstance(prove(Count, generalize=False).verdict, Proved)
 
 
 @pytest.mark.slow
 @pytest.mark.never_sampled
 def test_false_invariant_over_unbounded_integers_is_not_proved():
-    verdicts = {prop.name: prop.verdict for prop in prove(Wrong, max_time=2).properties}
+    verdicts = {prop.name: prop.verdict for prop in prove(Wrong, max_time=2, generalize=False).properties}
     assert not isinstance(verdicts["no_more_than_sent"], Proved)
 
 

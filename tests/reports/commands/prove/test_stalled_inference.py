@@ -106,8 +106,8 @@ def test_an_early_stop_names_the_option_that_finds_the_proof(quorate, alarms, mo
 @pytest.mark.parametrize("budget", [{"lemma_time": LEMMA_SECONDS}, {"max_time": 600}])
 def test_an_explicit_budget_is_not_cut_short(alarms, monkeypatch, budget):
     monkeypatch.setattr(STALL_LIMIT, 1e-6)
-    assert prove(alarms, generalize=True, workers=1).why_no_lemmas == LemmasStalled()
-    assert prove(alarms, generalize=True, workers=1, **budget).verdict.name == "proved"
+    assert prove(alarms, workers=1).why_no_lemmas == LemmasStalled()
+    assert prove(alarms, workers=1, **budget).verdict.name == "proved"
 
 
 @pytest.mark.slow
@@ -123,7 +123,7 @@ def test_each_finished_round_renews_the_limit(alarms, monkeypatch):
             yield
 
     monkeypatch.setattr(WorkBudget, "round", costly_round)
-    assert prove(alarms, generalize=True, workers=1).verdict.name == "proved"
+    assert prove(alarms, workers=1).verdict.name == "proved"
     assert len(rounds) > 1
 
 
@@ -132,7 +132,7 @@ def test_each_finished_round_renews_the_limit(alarms, monkeypatch):
 def test_encoding_the_model_cannot_outlast_the_budget(alarms, monkeypatch, lemma_time, reason):
     """Regression: inference encoded a model for minutes, whatever its budget."""
     monkeypatch.setattr(work_budget, "TERM_RATE", 0.1)
-    assert prove(alarms, lemma_time=lemma_time, workers=1).why_no_lemmas == reason
+    assert prove(alarms, lemma_time=lemma_time, workers=1, generalize=False).why_no_lemmas == reason
 
 
 @pytest.mark.slow
@@ -158,7 +158,7 @@ def test_a_stalled_search_starts_again_once_without_its_lemmas(tmp_path, monkeyp
     monkeypatch.setattr(LemmaInference, "explain", lambda _: None)
     file = tmp_path / "voting.py"
     file.write_text(VOTING)
-    result = prove(find_model(str(file)), generalize=True, workers=1, cache_dir=tmp_path / "cache")
+    result = prove(find_model(str(file)), workers=1, cache_dir=tmp_path / "cache")
     assert result.why_no_lemmas == reason
     assert result.scope.is_any_size == (reason is None)
     assert adopted[:2] == [[], []]

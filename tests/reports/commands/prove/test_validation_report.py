@@ -158,7 +158,9 @@ def test_check_does_not_show_a_withdrawn_proof(quorate, monkeypatch):
 
 
 def test_a_proof_whose_validation_is_stopped_does_not_count(validated):
-    result = prove(encoder_models.Counting, unbounded=["nodes"], workers=1, interrupted=lambda: bool(validated))
+    result = prove(
+        encoder_models.Counting, unbounded=["nodes"], workers=1, interrupted=lambda: bool(validated), generalize=False
+    )
     assert result.exit_code == 20
     assert result.gaps == (NotValidated("is_bounded"),)
     assert not result.properties[0].proof.for_any
