@@ -18,6 +18,7 @@ import quorate
 from quorate.analyses.disk_search.checkpoint import CheckpointCodec
 from quorate.analyses.disk_search.resume_key import compute_resume_key
 from quorate.analyses.disk_search.search_directory import SearchDirectory
+from quorate.analyses.disk_search.stored_parameters import instance_to_resume
 from quorate.codegen.coverage import plan_coverage
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import QuorateError
@@ -83,13 +84,23 @@ def stored_request(folder):
     return names, metadata["options"]
 
 
+@functools.cache
+def model_class(search):
+    return type(RECORDER["load_model"](search))
+
+
+def stored_model(folder):
+    """Return the model of a search with the stored parameters, whatever its defaults are now."""
+    return instance_to_resume(model_class(folder.name), folder, {})
+
+
 @pytest.fixture(scope="module")
 def prepare():
     """A function that returns the key factory and the codec of a search. All releases share its results."""
 
     @functools.cache
-    def compile_search(search, names, deadlock):
-        model = RECORDER["load_model"](search)
+    def compile_search(search, parameters, names, deadlock):
+        model = model_class(search)(**dict(parameters))
         chosen = tuple(prop for prop in model.model_properties() if prop.name in names)
         chosen = with_lock_cycle_check(model, chosen, deadlock=deadlock)
         system = compile_model(model, chosen)
@@ -103,7 +114,8 @@ def prepare():
 def refusal(folder, prepare):
     """Open a search as `--resume` does, but without generating machine code. Return the error message, if any."""
     names, options = stored_request(folder)
-    make_key, codec = prepare(folder.name, frozenset(names), options["deadlock"])
+    parameters = tuple(stored_model(folder)._meta.parameter_values.items())
+    make_key, codec = prepare(folder.name, parameters, frozenset(names), options["deadlock"])
     try:
         with SearchDirectory(folder, make_key, codec, resume=True) as directory:
             assert directory.load_checkpoint() is not None
@@ -160,7 +172,7 @@ def test_stored_searches_of_all_shipped_models_continue_like_fresh_ones(release,
     for folder in unpack(release, tmp_path):
         if expected_refusal(release, folder.name) is None:
             names, options = stored_request(folder)
-            model = RECORDER["load_model"](folder.name)
+            model = stored_model(folder)
             check = functools.partial(quorate.check, model, properties=names, max_depth=4, threads=1, **options)
             resumed = check(store=folder, resume=True)
             # In memory, a search with `late=` skips the transient states, which a search on disk counts.

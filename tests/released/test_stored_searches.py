@@ -77,3 +77,14 @@ def test_only_semantic_model_edits_invalidate_a_stored_search(stored, edit, tmp_
         open_search()
     # Before 1.0.0, an upgrade is as likely a cause as an edit.
     assert ("upgrade" in refusal.value.message) == (stored.name in ("format_1", "format_2"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("stored", FORMATS, ids=lambda folder: folder.name)
+def test_stored_search_survives_a_changed_default(stored, tmp_path):
+    source = (SEARCHES / "post_office.py").read_text()
+    (tmp_path / "post_office.py").write_text(source.replace("parcels = Param(3", "parcels = Param(2"))
+    edited = find_model(str(tmp_path / "post_office.py"))
+    assert edited()._meta.parameter_values == {"parcels": 2}
+    result = quorate.check(edited, store=shutil.copytree(stored, tmp_path / "levels"), resume=True)
+    assert result.levels == quorate.check(edited(parcels=3)).levels

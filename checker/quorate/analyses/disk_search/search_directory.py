@@ -70,7 +70,7 @@ class SearchDirectory:
 
     def _load_metadata(self, resume: bool) -> dict[str, Any] | None:
         """Validate and return the stored metadata, migrating older formats. Return None if no search was started."""
-        meta = self.read_json(METADATA_FILE)
+        meta = read_json(self.path / METADATA_FILE)
         if meta is None:
             return None
         version = meta.get("format", 1)
@@ -140,7 +140,7 @@ class SearchDirectory:
         self.write_json(METADATA_FILE, self.metadata)
 
     def load_checkpoint(self) -> Checkpoint | None:
-        data = self.read_json(CHECKPOINT_FILE)
+        data = read_json(self.path / CHECKPOINT_FILE)
         return None if data is None else self.codec.from_data(data)
 
     def remove_orphans(self, checkpoint: Checkpoint) -> None:
@@ -153,16 +153,6 @@ class SearchDirectory:
             sync_to_disk(self.path / name)
         self.synced_files = checkpoint.file_names
         self.write_json(CHECKPOINT_FILE, self.codec.to_data(checkpoint))
-
-    def read_json(self, name: str) -> dict[str, Any] | None:
-        """Return the parsed file, or None if it does not exist. Raises QuorateError if it is damaged."""
-        try:
-            data: dict[str, Any] = json.loads((self.path / name).read_bytes())
-        except FileNotFoundError:
-            return None
-        except ValueError as error:
-            raise QuorateError(f"{self.path / name} is damaged", hint="start over in an empty folder") from error
-        return data
 
     def write_json(self, name: str, data: dict[str, Any]) -> None:
         """Write a file atomically and durably."""
@@ -203,3 +193,16 @@ class SearchDirectory:
 
     def close(self) -> None:
         self.lock.close()
+
+
+def read_json(path: Path) -> dict[str, Any] | None:
+    """Return the parsed file, or None if it does not exist. Raises QuorateError if it is damaged or unreadable."""
+    try:
+        data: dict[str, Any] = json.loads(path.read_bytes())
+    except (FileNotFoundError, NotADirectoryError):
+        return None
+    except OSError as error:
+        raise UsageError(f"--store {path.parent}: {error.strerror}") from None
+    except ValueError as error:
+        raise QuorateError(f"{path} is damaged", hint="start over in an empty folder") from error
+    return data

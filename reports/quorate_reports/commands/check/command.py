@@ -71,11 +71,19 @@ class CheckCommand:
         if self.options.z3_time is None and (grid.swept or hides_z3):
             # Skip z3: it would dominate the time of many small checks, and a quiet report omits its results.
             self.runner.limits["z3_time"] = None
-        instances = [with_selected_lemmas(model(**point), self.options.only) for point in grid.points]
+        instances = [with_selected_lemmas(self._instance(model, point), self.options.only) for point in grid.points]
         code = self._run_in_format(
             lambda: self._run_sweep(grid, instances) if grid.swept else self._run_single(instances[0])
         )
         return code or (Exit.USAGE if self.runner.failed_to_save else Exit.HOLDS)
+
+    def _instance(self, model: type[Model], point: Mapping[str, Any]) -> Model:
+        if not self.options.resume or self.options.store is None:
+            return model(**point)
+        from quorate.analyses.disk_search.stored_parameters import instance_to_resume
+
+        # Without `-p`, the point of a broken variant holds only its defaults.
+        return instance_to_resume(model, self.options.store, point if self.options.parameters else {})
 
     def _run_in_format(self, check: Callable[[], int]) -> int:
         """Call `check` and write its report in the format that `--format` selects."""
