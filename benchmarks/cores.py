@@ -26,7 +26,7 @@ SEARCHES = (
     LargeSearch("two-phase-commit", {"resource_managers": 9}),
     BY_HAND["paxos"],
     LargeSearch("paxos", {"ballots": 4}),
-    LargeSearch("raft", {}),
+    LargeSearch("raft", {"values": 1}),
     BY_HAND["raft_tla"],
     LargeSearch("multi-paxos-smr", {}),
 )

@@ -17,7 +17,7 @@ from quorate.search.options import SearchOptions
 SEARCHES = (
     ("two-phase-commit", {"resource_managers": 7}, "tm_commit"),
     ("paxos", {"ballots": 3}, "accept"),
-    ("raft", {}, "time_out"),
+    ("raft", {"values": 1}, "time_out"),
     ("gossip", {"nodes": 4}, "update"),
 )
 """A model, its parameters, and the action that runs in CPython."""

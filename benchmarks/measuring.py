@@ -49,7 +49,7 @@ class LargeSearch:
 BY_HAND = {
     "two_phase_commit": LargeSearch("two-phase-commit", {"resource_managers": 9}, ("consistent",)),
     "paxos": LargeSearch("paxos", {"ballots": 4}, ("agreement",)),
-    "raft": LargeSearch("raft", {}, RAFT_SAFETY),
+    "raft": LargeSearch("raft", {"values": 1}, RAFT_SAFETY),
     "raft_tla": LargeSearch("raft-tla", {"max_messages": 2}, RAFT_SAFETY),
 }
 """The searches that the programs in `by_hand/` also implement, keyed by file name."""

@@ -25,8 +25,8 @@ class AnyMessageIsLate(RaftFull):
 
 
 def search(model: str, bounds: dict[str, int], cache: Path) -> Run:
-    """Search on one thread, with symmetry reduction and compiled code cached."""
-    values = [word for name, value in bounds.items() for word in ("-p", f"{name}={value}")]
+    """Search without reads on one thread, with symmetry reduction and compiled code cached."""
+    values = [word for name, value in {"reads": 0, **bounds}.items() for word in ("-p", f"{name}={value}")]
     return again(lambda: command(model, *values, "--threads", "1", "--no-z3", cache=cache, every_state=False))
 
 

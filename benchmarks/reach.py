@@ -15,7 +15,7 @@ from pathlib import Path
 
 from measuring import RAFT_SAFETY, LargeSearch, command
 
-RAFT_5 = {"servers": 5, "max_log": 2, "max_term": 3, "in_flight": 0, "crashes": 0}
+RAFT_5 = {"servers": 5, "values": 1, "max_log": 2, "max_term": 3, "in_flight": 0, "crashes": 0}
 CHECKS = {
     "`raft`, 5 servers: election safety and log matching": LargeSearch(
         "raft", RAFT_5, ("election_safety", "log_matching")

@@ -40,7 +40,7 @@ class ZooKeeper(Model):
     servers = Param(3, minimum=1, maximum=5, doc="servers")
     writes = Param(2, minimum=1, maximum=4, doc="writes, by any clients")
     crashes = Param(1, minimum=0, maximum=5, doc="servers that may crash")
-    syncs = Param(False, doc="whether the client syncs before each read")
+    syncs = Param(True, doc="whether the client syncs before each read")
 
     Server = Node(servers)
     History = Int(0, writes)
@@ -63,7 +63,7 @@ class ZooKeeper(Model):
     lemmas = [one_crash_stops_one_server, committed_writes_survive_one_crash]
 
     # The surviving servers are not a majority
-    most_are_down = violates(leader_comes, found_at={"crashes": 2})
+    most_are_down = violates(leader_comes, found_at={"crashes": 2, "syncs": False})
 
     @init()
     def all_up(self):
@@ -186,13 +186,15 @@ class TrustsReads(ZooKeeper):
     """A client assumes that reads return the latest value, but its server may not have the last write yet."""
 
     properties = [*ZooKeeper.properties, reads_are_fresh]
-    expected = violates(reads_are_fresh, found_at={"servers": 3}, hidden_at={"servers": 3, "syncs": True})
+    expected = violates(
+        reads_are_fresh, found_at={"servers": 3, "syncs": False}, hidden_at={"servers": 3, "syncs": True}
+    )
 
 
 class ReconnectsAnywhere(ZooKeeper):
     """A server accepts a client that has seen newer writes than the server has, so reads go back in time."""
 
-    expected = violates(never_back, found_at={"servers": 3}, hidden_at={"crashes": 0})
+    expected = violates(never_back, found_at={"servers": 3, "syncs": False}, hidden_at={"crashes": 0, "syncs": False})
 
     def accepts(self, s):
         """Accept every client (violates section 4.4)."""
@@ -203,4 +205,6 @@ class CountsOnWrites(ZooKeeper):
     """A service assumes that it can always write, but writes block between a leader's crash and the next election."""
 
     properties = [*ZooKeeper.properties, writes_any_time]
-    expected = violates(writes_any_time, found_at={"servers": 3, "crashes": 1}, hidden_at={"crashes": 0})
+    expected = violates(
+        writes_any_time, found_at={"servers": 3, "crashes": 1, "syncs": False}, hidden_at={"crashes": 0, "syncs": False}
+    )

@@ -246,7 +246,7 @@ BOUNDS = [
 @pytest.mark.parametrize("bounds", BOUNDS, ids=str)
 def test_state_counts_match_reference(bounds):
     reference = Text(*(bounds[name] for name in ("servers", "max_term", "crashes", "max_log", "in_flight")))
-    assert counts(check(find_model("raft")(**bounds), strategy="exact")) == search(reference)
+    assert counts(check(find_model("raft")(values=1, **bounds), strategy="exact")) == search(reference)
 
 
 @pytest.mark.slow

@@ -75,7 +75,7 @@ def test_pinned_zookeeper_counts_match_reference(pinned):
     counts = {
         entry["parameters"].get("crashes", 1): entry["distinct"]
         for entry in pinned
-        if entry["model"] == "zookeeper" and not entry["parameters"].keys() & {"syncs", "servers"}
+        if entry["model"] == "zookeeper" and not entry["parameters"]["syncs"] and "servers" not in entry["parameters"]
     }
     assert counts == {crashes: second_text(crashes) for crashes in (1, 2)}
 

@@ -27,8 +27,8 @@ class CommitsOlderTerms(Raft):
 
     expected = violates(
         leader_completeness,
-        found_at={"max_term": 4, "crashes": 0, "in_flight": 0},
-        hidden_at={"max_term": 3, "crashes": 0, "in_flight": 0},
+        found_at={"max_term": 4, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"max_term": 3, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def may_commit(self, i, n):
@@ -45,8 +45,8 @@ class VotesWithoutComparingLogs(Raft):
 
     expected = violates(
         leader_completeness,
-        found_at={"servers": 3, "max_term": 2, "crashes": 0, "in_flight": 0},
-        hidden_at={"servers": 2, "max_term": 2, "crashes": 0, "in_flight": 0},
+        found_at={"servers": 3, "max_term": 2, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"servers": 2, "max_term": 2, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def up_to_date(self, i, j):
@@ -64,8 +64,8 @@ class DoubleVote(Raft):
     properties = [election_safety, leader_elected]
     expected = violates(
         election_safety,
-        found_at={"servers": 3, "max_term": 1, "crashes": 0, "in_flight": 0},
-        hidden_at={"servers": 2, "max_term": 1, "crashes": 0, "in_flight": 0},
+        found_at={"servers": 3, "max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"servers": 2, "max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def may_vote(self, j, i):
@@ -83,8 +83,8 @@ class ForgetsItsVote(Raft):
     properties = [election_safety, leader_elected]
     expected = violates(
         election_safety,
-        found_at={"servers": 3, "max_term": 1, "crashes": 1, "in_flight": 0},
-        hidden_at={"servers": 3, "max_term": 1, "crashes": 0, "in_flight": 0},
+        found_at={"servers": 3, "max_term": 1, "crashes": 1, "in_flight": 0, "values": 1},
+        hidden_at={"servers": 3, "max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def lose_memory(self, i):
@@ -106,8 +106,8 @@ class TruncatesAlways(Raft):
     properties = [leader_completeness, leader_elected, write_acknowledged]
     expected = violates(
         leader_completeness,
-        found_at={"max_term": 2, "crashes": 0, "in_flight": 2},
-        hidden_at={"max_term": 2, "crashes": 0, "in_flight": 2, "order": "fifo"},
+        found_at={"max_term": 2, "crashes": 0, "in_flight": 2, "values": 1},
+        hidden_at={"max_term": 2, "crashes": 0, "in_flight": 2, "order": "fifo", "values": 1},
     )
 
     def has_already(self, m):
@@ -124,8 +124,8 @@ class MatchGoesBack(Raft):
 
     expected = violates(
         match_monotone,
-        found_at={"servers": 2, "max_term": 1, "crashes": 0, "in_flight": 2},
-        hidden_at={"servers": 2, "max_term": 1, "crashes": 0, "in_flight": 2, "order": "fifo"},
+        found_at={"servers": 2, "max_term": 1, "crashes": 0, "in_flight": 2, "values": 1},
+        hidden_at={"servers": 2, "max_term": 1, "crashes": 0, "in_flight": 2, "order": "fifo", "values": 1},
     )
 
     def note_match(self, i, j, n):
@@ -141,8 +141,8 @@ class HalfElects(Raft):
 
     expected = violates(
         election_safety,
-        found_at={"servers": 2, "max_term": 1, "crashes": 0, "in_flight": 0},
-        hidden_at={"servers": 3, "max_term": 1, "crashes": 0, "in_flight": 0},
+        found_at={"servers": 2, "max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"servers": 3, "max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def count_votes(self, i):
@@ -161,8 +161,8 @@ class CommitsWithoutMajority(Raft):
     properties = [leader_completeness, leader_elected, write_acknowledged]
     expected = violates(
         leader_completeness,
-        found_at={"max_term": 2, "crashes": 0, "in_flight": 0},
-        hidden_at={"max_term": 1, "crashes": 0, "in_flight": 0},
+        found_at={"max_term": 2, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def replicated(self, i, n):
@@ -178,8 +178,8 @@ class NeverStepsDown(Raft):
 
     expected = violates(
         election_safety,
-        found_at={"max_term": 2, "crashes": 0, "in_flight": 0},
-        hidden_at={"max_term": 1, "crashes": 0, "in_flight": 0},
+        found_at={"max_term": 2, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def observe_term(self, i, term):
@@ -198,8 +198,8 @@ class AcceptsStaleTerms(Raft):
     properties = [state_machine_safety, leader_elected, write_acknowledged]
     expected = violates(
         state_machine_safety,
-        found_at={"max_term": 2, "crashes": 0, "in_flight": 0},
-        hidden_at={"max_term": 1, "crashes": 0, "in_flight": 0},
+        found_at={"max_term": 2, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def on_append_entries(self, m, answered):
@@ -219,8 +219,8 @@ class SkipsPrevIndexCheck(Raft):
     properties = [leader_completeness, leader_elected, write_acknowledged]
     expected = violates(
         leader_completeness,
-        found_at={"max_log": 2, "max_term": 2, "crashes": 0, "in_flight": 0},
-        hidden_at={"max_log": 2, "max_term": 1, "crashes": 0, "in_flight": 0},
+        found_at={"max_log": 2, "max_term": 2, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"max_log": 2, "max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def consistent(self, m):
@@ -237,8 +237,8 @@ class SkipsPrevTermCheck(Raft):
 
     expected = violates(
         log_matching,
-        found_at={"max_log": 2, "max_term": 3, "crashes": 0, "in_flight": 0},
-        hidden_at={"max_log": 2, "max_term": 2, "crashes": 0, "in_flight": 0},
+        found_at={"max_log": 2, "max_term": 3, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"max_log": 2, "max_term": 2, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def consistent(self, m):
@@ -256,8 +256,8 @@ class CommitsPastNewEntries(Raft):
     properties = [state_machine_safety, leader_elected, write_acknowledged]
     expected = violates(
         state_machine_safety,
-        found_at={"max_log": 2, "max_term": 1, "crashes": 0, "in_flight": 0},
-        hidden_at={"max_log": 1, "max_term": 1, "crashes": 0, "in_flight": 0},
+        found_at={"max_log": 2, "max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
+        hidden_at={"max_log": 1, "max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def transmit(self, m):

@@ -36,8 +36,8 @@ class ForgetsOwnVote(ElectionRecord):
     properties = [election_safety]
     expected = violates(
         "one_winner_per_term",
-        found_at={"max_term": 1, "crashes": 1, "in_flight": 0},
-        hidden_at={"max_term": 1, "crashes": 0, "in_flight": 0},
+        found_at={"max_term": 1, "crashes": 1, "in_flight": 0, "values": 1},
+        hidden_at={"max_term": 1, "crashes": 0, "in_flight": 0, "values": 1},
     )
 
     def lose_memory(self, i):

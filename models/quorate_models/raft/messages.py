@@ -45,13 +45,15 @@ class Raft(TermHistory):
     in the same step as its call or is lost: a delayed one would carry only what the leader could have learned earlier,
     or a stale term. With in_flight=0 a call is one step, which suffices for election and commitment bugs.
 
-    The default has 1.8 M states. Larger bounds have more: max_log=2 with in_flight=1 has 4.2 M; max_log=2 with
-    max_term=4, in_flight=0 and crashes=0 has 5.4 M; servers=4 with in_flight=1 and crashes=0 has 1.9 M;
+    The default has 3.6 M states, or 1.8 M with values=1. With one value, max_log=2 with in_flight=1 has 4.2 M;
+    max_log=2 with max_term=4, in_flight=0 and crashes=0 has 5.4 M; servers=4 with in_flight=1 and crashes=0 has 1.9 M;
     max_log=2 with in_flight=2 and crashes=0 has more than 20 M.
     """
 
     idea = "Raft"
 
+    # With one value, entries of the same index and term are equal, so `log_matching` could not fail.
+    values = Param(2, minimum=1, maximum=16, doc="different client requests")
     in_flight = Param(2, minimum=0, maximum=8, doc="AppendEntries calls in flight at once; with 0 a call is atomic")
     order = Param(Order.ANY, doc="whether calls on a link arrive in the order in which they were sent (fifo)")
 

@@ -258,7 +258,13 @@ def _success_headline(result: CheckResult) -> str:
     caveat = "" if not vacuous else ", but cannot fail" if len(passed) == 1 else f", {vacuous} of them vacuously"
     if stopping := stopping_actions(result.verdict):
         caveat += f", if {printable(describe_stopping(stopping))}"
-    return f"{_format_passed_properties(passed)} {scope}{caveat}"
+    return f"{_format_passed_properties(passed)} {scope}{caveat}{format_unchecked(result)}"
+
+
+def format_unchecked(result: CheckResult) -> str:
+    """Return the end of a passing headline, which names the protocol's main properties that the model lacks."""
+    names = result.unchecked_properties
+    return f"; {join_names(names)} {'was' if len(names) == 1 else 'were'} not checked" if names else ""
 
 
 def _format_passed_properties(properties: Sequence[PropertyResult]) -> str:

@@ -9,6 +9,7 @@ from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, worst_verdict
 from quorate_reports.text.console import BOLD, DIM, WARN, TextPage
 from quorate_reports.text.properties import is_proved, verdict_label
+from quorate_reports.text.result import format_unchecked
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import VERDICT_MARKS, format_assumptions, format_duration, verdict_style
@@ -52,6 +53,7 @@ def _sweep_headline(results: Sequence[CheckResult], points: int) -> Segment:
         message = f"No violation found, but no conclusive result in {unknown} of {pluralize(points, 'case')}"
     else:
         message = f"All checks pass in {'the only case' if points == 1 else f'all {points} cases'}"
+        message += format_unchecked(results[0])
     return f"{VERDICT_MARKS[style]} {message}", style
 
 
