@@ -15,7 +15,7 @@ def main() -> None:
     """Print a row for each model."""
     print(f"{'model':<18} {'state words':>13} {'steps':>12} {'steps/s':>10}")
     for name in MODELS:
-        model = find_model(name)()
+        model = find_model(name)(**({"values": 1} if name == "raft" else {}))
         # Run long enough to compile and cache optimized code.
         simulate(model, seed=1, walks=WALKS, threads=1)
         began = time.process_time()

@@ -218,7 +218,7 @@ def test_python_chooses_its_engines_by_default():
 def test_an_option_that_needs_the_exact_search_selects_it(options, monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(policy.Portfolio, "run", lambda self: pytest.fail("the strategy is auto"))
-    assert check(find_model("lock-server"), **options).states.distinct
+    assert check(find_model("lock-server"), properties=["mutual_exclusion"], **options).states.distinct
 
 
 @pytest.mark.parametrize(("base", "name", "verdict"), [(Chatter, "small", "holds"), (LostJob, "finishes", "violated")])

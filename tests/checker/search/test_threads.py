@@ -109,7 +109,7 @@ class Switching:
     def found(self, model, options, threads=1, *, long=float("inf")):
         """The result when a search is `long` after so much time."""
         self.now = 0
-        self.monkeypatch.setattr(bfs, "LONG_SEARCH_SECONDS", 0.0)
+        self.monkeypatch.setattr("quorate.search.engine.LONG_SEARCH_SECONDS", 0.0)
         self.monkeypatch.setattr(Kernel, "optimize_seconds", long)
         result = found(model, options, threads)
         assert self.kernel.code.quick == (long == float("inf"))
@@ -149,7 +149,7 @@ def test_compile_time_does_not_count_toward_max_time(searched, tmp_path, monkeyp
     clock = SimpleNamespace(perf_counter=lambda: seconds[0], process_time=time.process_time)
     for module in bfs, engine:
         monkeypatch.setattr(module, "time", clock)
-    monkeypatch.setattr(bfs, "LONG_SEARCH_SECONDS", 0.0)
+    monkeypatch.setattr("quorate.search.engine.LONG_SEARCH_SECONDS", 0.0)
     monkeypatch.setattr(Kernel, "optimize_seconds", 0.0)
     optimise = Kernel.optimize
 

@@ -52,7 +52,7 @@ def in_small_blocks(monkeypatch):
     monkeypatch.setattr(found_levels, "MIN_TASK_BLOCKS", 1)
     monkeypatch.setattr(level_search, "MAX_VISITED_SETS", 5)
     # Skip code optimization and fsync to save time.
-    monkeypatch.setattr(level_search, "LONG_SEARCH_SECONDS", float("inf"))
+    monkeypatch.setattr("quorate.search.engine.LONG_SEARCH_SECONDS", float("inf"))
     monkeypatch.setattr(search_directory, "sync_to_disk", lambda path: None)
 
 
