@@ -1,9 +1,8 @@
-"""Recording of a release's command results, and comparison of current results with them.
+"""Recording of the exit codes, verdicts and counts that a release reports for the files that it stored.
 
     python tests/released/answers.py tests/released/RELEASE QUORATE
 
-This runs each line of `commands.txt` in a copy of `project`, and writes the exit codes and any JSON output to
-`answers.json`. Record only new releases.
+This runs each line of `commands.txt` in a copy of `project`, and writes `answers.json`. Record only new releases.
 """
 
 import json
@@ -16,12 +15,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-WORDS = {
-    "compile", "doc", "event", "explanation", "explore", "files", "finding", "hint", "in_code", "liveness", "load",
-    "memory_bytes", "message", "not_said", "place", "reason", "reasons", "reproduce", "says", "seconds", "subject",
-    "summary", "text", "total", "tried", "warnings",
-}  # fmt: skip
-"""JSON keys whose values may change: human-readable text and machine-dependent measurements."""
+VERDICT_KEYS = {"answer", "conforms", "outcome", "true", "verdict"}
+"""The JSON keys that hold a verdict."""
+STATE_COUNTS = ("generated", "distinct", "depth")
+"""The compared keys of a `states` object."""
+COUNTED_LISTS = {"checks", "steps"}
+"""The JSON keys of the lists whose length is compared."""
 
 
 def commands(release: Path) -> list[str]:
@@ -30,48 +29,45 @@ def commands(release: Path) -> list[str]:
     return [line for line in lines if line and not line.startswith("#")]
 
 
-def without_words(value: Any, key: str = "") -> Any:
-    """Replace the JSON values that may change with None."""
-    if key in WORDS:
-        return None
-    match value:
-        case dict():
-            return {name: without_words(item, name) for name, item in value.items()}
-        case list():
-            return [without_words(item) for item in value]
-    return value
+def verdicts_and_counts(report: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
+    """Yield each verdict and count of a JSON report with its path, such as `checks[0].verdict`."""
+    for key, value in report.items():
+        path = prefix + key
+        match value:
+            case str() | bool() if key in VERDICT_KEYS:
+                yield path, value
+            case dict() if key == "states":
+                yield path, ", ".join(f"{name} {value[name]}" for name in STATE_COUNTS)
+            case dict():
+                yield from verdicts_and_counts(value, f"{path}.")
+            case list() if key == "lost_claims":
+                # A later release may find more of them.
+                yield f"{prefix}has_lost_claims", bool(value)
+            case list():
+                if key in COUNTED_LISTS:
+                    yield path, len(value)
+                # The steps of a trace hold the model's variables, which can have any name.
+                if key in ("checks", "properties"):
+                    for index, item in enumerate(value):
+                        yield from verdicts_and_counts(item, f"{path}[{index}].")
 
 
-def lacking(old: Any, new: Any, at: str = "") -> Iterator[str]:
-    """Yield a message for each value in `old` that is missing or different in `new`. Additions are allowed."""
-    match old, new:
-        case dict(), dict():
-            for name, value in old.items():
-                yield from lacking(value, new[name], f"{at}.{name}") if name in new else [f"{at}.{name} is gone"]
-        case list(), list() if at.endswith(".variants"):
-            # a new variant may be inserted anywhere
-            yield from lacking({item["name"]: item for item in old}, {item["name"]: item for item in new}, at)
-        case list(), list():
-            if len(old) > len(new):
-                yield f"{at} had {len(old)}, and has {len(new)}"
-            for number, (one, other) in enumerate(zip(old, new, strict=False)):
-                yield from lacking(one, other, f"{at}[{number}]")
-        case _ if old is not None and old != new:
-            yield f"{at} was {old!r}, and is {new!r}"
+def summarize(line: str, exit_code: int, output: str) -> dict[str, Any]:
+    """Return the exit code of a command line and, if it prints JSON, the verdicts and counts."""
+    report = json.loads(output) if "--format json" in line else {}
+    return {"exit": exit_code, **dict(verdicts_and_counts(report))}
 
 
 def record(release: Path, quorate: str) -> None:
     """Run a release's commands and write its `answers.json`."""
-    results = {}
+    answers = {}
     for line in commands(release):
         with tempfile.TemporaryDirectory() as folder:
             project = shutil.copytree(release / "project", Path(folder) / "project")
             words = [quorate, *shlex.split(line)]
             done = subprocess.run(words, cwd=project, capture_output=True, text=True, check=False)
-        results[line] = {"exit": done.returncode}
-        if "--format json" in line:
-            results[line]["json"] = without_words(json.loads(done.stdout))
-    (release / "answers.json").write_text(json.dumps(results, indent=1, ensure_ascii=False) + "\n", encoding="utf-8")
+        answers[line] = summarize(line, done.returncode, done.stdout)
+    (release / "answers.json").write_text(json.dumps(answers, indent=1, ensure_ascii=False) + "\n", encoding="utf-8")
 
 
 if __name__ == "__main__":

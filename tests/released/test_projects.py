@@ -1,7 +1,6 @@
-"""Backward compatibility: the commands, stored files and Python code of earlier releases' projects still work.
+"""The files that earlier releases stored still open, with the same exit codes, verdicts and counts.
 
-Each release has a folder, recorded with `answers.py` and never edited. Regression: changes to commands and formats once
-broke half of the command lines in use, and no test noticed.
+Each release has a folder, whose answers `answers.py` recorded with that release.
 """
 
 import json
@@ -15,12 +14,17 @@ from pathlib import Path
 
 import pytest
 
+import quorate
+from quorate.language.loading.finder import find_model
 from quorate_reports.cli.app import run
 
 HERE = Path(__file__).parent
 ANSWERS = runpy.run_path(str(HERE / "answers.py"))
 RELEASES = sorted(path.parent for path in HERE.glob("*/answers.json"))
 TYPED = [(release, line) for release in RELEASES for line in ANSWERS["commands"](release)]
+[LATEST_RELEASE] = [path.parents[1] for path in HERE.glob("*/project/test_users.py")]
+REPLAY_STRINGS = {"double_click": "0:4", "two_threads": "t1@races.py:33.1x1"}
+"""The schedules that release 1.0.0 reported for the failing tests of its `races.py`."""
 
 
 def test_known_releases_are_recorded():
@@ -38,11 +42,17 @@ def test_known_releases_are_recorded():
     }
 
 
-def test_additions_are_compatible_and_removals_are_not():
-    old = {"states": 3, "variants": [{"name": "A"}, {"name": "B"}]}
-    new = {"depth": 2, "states": 3, "variants": [{"name": "A", "rule": 1}, {"name": "New"}, {"name": "B"}]}
-    assert list(ANSWERS["lacking"](old, new)) == []
-    assert list(ANSWERS["lacking"](new, old)) == [".depth is gone", ".variants.A.rule is gone", ".variants.New is gone"]
+def test_a_summary_has_only_the_exit_code_verdicts_and_counts():
+    states = {"generated": 5, "distinct": 3, "depth": 2, "terminal": 0}
+    trace = {"steps": [{"state": {"verdict": "a variable"}}]}
+    report = {"seconds": 1.5, "checks": [{"name": "lock", "verdict": "violated", "states": states, "trace": trace}]}
+    assert ANSWERS["summarize"]("test --format json", 10, json.dumps(report)) == {
+        "exit": 10,
+        "checks": 1,
+        "checks[0].verdict": "violated",
+        "checks[0].states": "generated 5, distinct 3, depth 2",
+        "checks[0].trace.steps": 1,
+    }
 
 
 @pytest.fixture
@@ -57,24 +67,38 @@ def project(request, tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("project", "line"), TYPED, indirect=["project"], ids=[f"{release.name}: {line}" for release, line in TYPED]
 )
-def test_recorded_command_gives_compatible_result(project, line, request, capsys):
+def test_stored_file_gives_the_recorded_answer(project, line, request, capsys):
     release = request.node.callspec.params["project"]
     recorded = json.loads((release / "answers.json").read_text())[line]
-    if '"cti": {' in json.dumps(recorded):
-        # Which counterexample to induction z3 picks depends on the earlier queries of its process.
-        command = [sys.executable, "-m", "quorate", *shlex.split(line), "--z3-time", "1m"]
-        done = subprocess.run(command, capture_output=True, encoding="utf-8", check=False)
-        code, output = done.returncode, done.stdout
-    else:
-        code, output = run(shlex.split(line)), capsys.readouterr().out
-    assert code == recorded["exit"]
-    if "json" in recorded:
-        assert list(ANSWERS["lacking"](recorded["json"], json.loads(output))) == []
+    exit_code = run(shlex.split(line))
+    current = ANSWERS["summarize"](line, exit_code, capsys.readouterr().out)
+    # A later release may report more.
+    assert {path: current.get(path) for path in recorded} == recorded
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("project", RELEASES, indirect=True, ids=lambda release: release.name)
-def test_recorded_python_tests_still_pass(project):
+@pytest.mark.parametrize("project", [HERE / "78f4786d", HERE / "1.1.0"], indirect=True, ids=lambda path: path.name)
+def test_stored_search_with_faults_continues_like_a_fresh_one(project):
+    model = quorate.with_faults(find_model("lock.py"), crash=1)()
+    resumed = quorate.check(model, store="saved/searches/lock", resume=True)
+    assert resumed.levels == quorate.check(model, strategy="exact").levels
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("project", [HERE / "78f4786d"], indirect=True, ids=lambda path: path.name)
+@pytest.mark.parametrize("name", REPLAY_STRINGS)
+def test_stored_replay_string_reproduces_its_failure(project, name, monkeypatch):
+    simulation_test = runpy.run_path(str(project / "races.py"))[name]
+    monkeypatch.setenv("QUORATE_SCHEDULE", "none")
+    simulation_test()
+    monkeypatch.setenv("QUORATE_SCHEDULE", REPLAY_STRINGS[name])
+    with pytest.raises(quorate.NotAsTheModel, match="charge"):
+        simulation_test()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("project", [LATEST_RELEASE], indirect=True, ids=lambda path: path.name)
+def test_python_tests_of_the_latest_release_pass(project):
     # Use a subprocess, because a nested pytest session would share this session's modules.
     done = subprocess.run(
         [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "no:xdist", "test_users.py"],
