@@ -128,10 +128,7 @@ def as_published():
 def _as_published(arguments, output: str) -> None:
     written = " ".join(map(str, arguments)).replace("--format=", "--format ")
     if "--format json" in written and output.strip():
-        from quorate_reports.cli.deprecated_aliases import SCHEMA_ALIASES
-
-        data, command = json.loads(output), str(arguments[0])
-        _validator(SCHEMA_ALIASES.get(command, command)).validate(data)
+        _validator(str(arguments[0])).validate(json.loads(output))
 
 
 @functools.cache

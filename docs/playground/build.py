@@ -39,7 +39,7 @@ LEFT_OUT = (
     *(f"quorate/analyses/check/{name}" for name in ("auto/", "delivery.py", "size_advice.py")),
     *(f"quorate/search/{name}.py" for name in ("compact_set", "compact_set_codegen", "compacting_search")),
     *(f"quorate/search/chains/{name}.py" for name in ("chain_search", "chain_thread", "split_codegen")),
-    *(f"quorate_reports/cli/{name}.py" for name in ("app", "completion", "deprecated_aliases", "help", "main")),
+    *(f"quorate_reports/cli/{name}.py" for name in ("app", "completion", "help", "main")),
     *(f"quorate_reports/commands/explore/{name}.py" for name in ("command", "limited_worker", "server")),
     *("quorate/host/lazy_checkout.py", "quorate/host/revision.py", "quorate/language/loading/git_revisions.py"),
     "quorate_reports/commands/disk_search",

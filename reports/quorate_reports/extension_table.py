@@ -19,10 +19,6 @@ COMMANDS = {
     "mcp": ("serve Quorate's tools over MCP", "extensions.agents.mcp_command", "McpOptions"),
 }
 """The fields of each command's `cli.command_table.Subcommand`: its summary, its module and its options class."""
-LEGACY_COMMANDS = {
-    "trace-check": ("quorate check-log ADAPTER LOG", "extensions.logs.legacy_trace_check", "TraceCheckOptions"),
-}
-"""The same for deprecated commands, whose summary is their replacement."""
 
 SCHEMA_DIRS = {
     "check-log": EXTENSIONS_DIR / "logs",

@@ -15,7 +15,6 @@ from quorate.host import shell
 from quorate.host.console import use_utf8_when_redirected
 from quorate.host.interrupt import forbid_abort
 from quorate_reports.cli.command_table import COMMANDS
-from quorate_reports.cli.deprecated_aliases import LEGACY_COMMANDS, translate_deprecated
 from quorate_reports.cli.error_handling import run_reporting_errors
 from quorate_reports.cli.options import parse_options
 from quorate_reports.text.console import WARN, TextPage
@@ -73,12 +72,8 @@ def _dispatch(
 
         write_overview(page)
         return 0 if argv else int(UsageError.exit_code)
-    current = translate_deprecated(argv)
-    name, *rest = current
-    command = COMMANDS.get(name) or LEGACY_COMMANDS.get(name)
-    if current != argv or name in LEGACY_COMMANDS:
-        usage = LEGACY_COMMANDS[name].summary if name in LEGACY_COMMANDS else shell.join_command(["quorate", *current])
-        errors.line(("note: ", WARN), f"deprecated syntax; use `{usage}`", wraps=False)
+    name, *rest = argv
+    command = COMMANDS.get(name)
     if command is None:
         raise UsageError(f"unknown command {name}", hint=_unknown_command_hint(argv))
     if any(arg in HELP_FLAGS for arg in rest):

@@ -110,13 +110,12 @@ def quiet_option() -> Any:
 TextOrJson: TypeAlias = Literal["text", "json"]
 
 
-def report_format(formats: Any = TextOrJson, *, has_schema: bool = True) -> Any:
-    """Declare the `--format` option with the choices of the `Literal` type `formats` and, if `has_schema`, `schema`,
-    which `app` handles. Annotate the field with that type and match on it exhaustively, so that an unhandled format is
-    a type error."""
-    choices = (*get_args(formats), *(["schema"] if has_schema else []))
-    schema = "; schema prints the JSON Schema of the json output" if has_schema else ""
-    help = f"Output format: {', '.join(get_args(formats))}{schema}."
+def report_format(formats: Any = TextOrJson) -> Any:
+    """Declare the `--format` option with the choices of the `Literal` type `formats`, and `schema`, which `app`
+    handles. Annotate the field with that type and match on it exhaustively, so that an unhandled format is a type
+    error."""
+    choices = (*get_args(formats), "schema")
+    help = f"Output format: {', '.join(get_args(formats))}; schema prints the JSON Schema of the json output."
     return option("--format", help, default="text", metavar="FORMAT", choices=choices, group=OUTPUT, rerun=False)
 
 

@@ -1,1 +1,1 @@
-"""The `check-log` command, implemented in `command`, and its legacy form `trace-check`."""
+"""The `check-log` command, implemented in `command`."""

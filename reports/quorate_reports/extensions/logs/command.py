@@ -110,7 +110,7 @@ class CheckLogCommand:
         result = self.check.result(verdict)
         self._write_notes()
         if self.options.is_json:
-            data = {**self.to_data(type(self.model).__name__, verdict), "reproduce": self.reproduce}
+            data = {**self._report_data(verdict), "reproduce": self.reproduce}
             self.page.verbatim(json.dumps(data, indent=2, ensure_ascii=False))
             return int(result.exit_code)
         if isinstance(verdict, UndecidedLog):
@@ -135,7 +135,6 @@ class CheckLogCommand:
         def on_event(event: Event, state_count: int) -> None:
             self.stats.record(event)
             self._state_count = state_count
-            self.on_event_accepted(state_count)
 
         try:
             return self.check.run(explain=self.options.explain, on_event=on_event)
@@ -175,11 +174,7 @@ class CheckLogCommand:
         else:
             self.page.line(("hint: ", DIM), "repair or remove the line, or make observe translate it or return None")
 
-    def on_event_accepted(self, state_count: int) -> None:
-        """Let a subclass record the number of possible states after each accepted event."""
-
-    def to_data(self, model: str, verdict: LogVerdict | UndecidedLog) -> dict[str, Any]:
-        """Return the JSON report for a verdict; `model` is the model's name."""
+    def _report_data(self, verdict: LogVerdict | UndecidedLog) -> dict[str, Any]:
         from quorate.extensions.logs.log_check import UndecidedLog
         from quorate.extensions.logs.trace_validation import ConformingLog
 
@@ -191,6 +186,7 @@ class CheckLogCommand:
         else:
             body = rejection_data(self.check, verdict)
         doubt = result.reason if result.exit_code == Exit.INCONCLUSIVE else None
+        model = type(self.model).__name__
         head = {"model": model, "log": str(self.options.log), "conforms": bool(result), "inconclusive": doubt}
         return {
             **head,
