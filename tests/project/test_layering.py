@@ -156,7 +156,7 @@ def extension_of(name: str) -> str | None:
     """Return the extension that defines a module or a public name, "" for the folder of all, or None for the core."""
     package, _, rest = name.partition(".")
     if package == "quorate" and rest in quorate._lazy_exports():
-        return extension_of(quorate._lazy_exports()[rest][0])
+        return extension_of(quorate._lazy_exports()[rest])
     folder, extension, *_ = f"{rest}.".split(".")
     return extension if package in ("quorate", "quorate_reports") and folder == "extensions" else None
 
@@ -182,8 +182,7 @@ def broken_suite_rule(item: Import) -> str | None:
     if within(item.imported, "quorate.analyses.suite"):
         name = item.imported.removeprefix("quorate.analyses.suite.")
         return None if any(within(name, allowed) for allowed in SUITE_INTERFACE) else SUITE_RULE
-    # The legacy fixture wraps `quorate.check`, and has nothing to do with suites.
-    is_suite_report = within(item.importer, "quorate_reports.commands.suite") and "legacy" not in item.importer
+    is_suite_report = within(item.importer, "quorate_reports.commands.suite")
     is_public_api = item.imported.split(".")[0] == "quorate" and item.imported.count(".") < 2
     is_engine = any(within(item.imported, f"quorate.{part}") for part in ("analyses", "search", "host.pool"))
     return SUITE_RULE if is_suite_report and (is_public_api or is_engine) else None

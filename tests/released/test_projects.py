@@ -111,6 +111,13 @@ def test_python_tests_of_the_latest_release_pass(project):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("project", [HERE / "collection_arguments"], indirect=True, ids=lambda path: path.name)
+def test_baseline_with_collection_arguments_loses_no_claim(project):
+    """The fingerprint of an action includes every field of the domains of its arguments."""
+    assert run(["test", "--workers", "1", "--fresh"]) == 0
+
+
+@pytest.mark.slow
 def test_a_saved_receipt_is_not_affected_by_newer_mutation_operators(tmp_path, monkeypatch):
     """Release 1.2.0 wrote this receipt. Its mutants did not yet omit `del`, `insert` or `remove`."""
     monkeypatch.chdir(shutil.copytree(HERE / "receipt", tmp_path / "receipt"))

@@ -24,15 +24,7 @@ class StateDomain:
     variable: Declaration
     keys: tuple[str, ...] = ()
     is_implicit: bool = False
-    """True if written without `elements()`, which has a legacy meaning too (see `argument_ranges`)."""
-
-    @property
-    def type_source(self) -> str:
-        """The variable's type as source code, with `...` for unnamed parts."""
-        kind = unwrap_var(self.variable)
-        if not kind.is_variable and kind.name:
-            return str(kind.name)
-        return f"{type(kind).__name__}({kind.element.name or '...'}{'' if isinstance(kind, Set) else ', ...'})"
+    """True if written without `elements()`. The meaning is the same, but baselines record it in a fingerprint."""
 
     @property
     def name(self) -> str:

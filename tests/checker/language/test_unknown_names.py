@@ -215,7 +215,7 @@ def test_an_unrelated_failure_is_reported_beside_them(errors):
 @pytest.mark.parametrize(
     "valid",
     [
-        "from quorate import language, prove_invariants, transaction",
+        "from quorate import language, prove, transaction",
         "try:\n    from quorate import choose\nexcept ImportError:\n    pass",
         "from quorate import Set\ndef Set(size): pass\nSet(size=1)",
         "from quorate import *\nfrom argparse import Namespace as Node\nNode(size=1)",

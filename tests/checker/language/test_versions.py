@@ -283,3 +283,29 @@ class Odds(Clock):
 def test_analyses_without_version_support_raise_an_error(asked):
     with pytest.raises(QuorateError, match=r"Ver|Time"):
         asked()
+
+
+def test_versions_with_plus_are_consecutive_unless_one_is_discarded():
+    """The language reference documents this, and recommends discarding a version to model a clock that jumps."""
+
+    class Counter(Model):
+        Time = Version(3, plus=1)
+        before = Var(Time, init=0)
+        now = Var(Time, init=0)
+
+        @action
+        def look(self):
+            self.before = self.now
+            self.now = self.Time.new()
+
+        @invariant
+        def no_gap(self):
+            return self.now <= self.before + 1
+
+    class Clock(Counter):
+        @action
+        def pause(self):
+            skipped = self.Time.new()  # noqa: F841
+
+    check(Counter).assert_holds()
+    check(Clock).assert_violates("no_gap", steps=2)

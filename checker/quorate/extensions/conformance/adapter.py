@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
 
 from quorate.data.errors import ParameterError, UsageError, did_you_mean, join_names
@@ -40,8 +40,6 @@ class Adapter:
     per: ClassVar[str | None] = None
     log_file: str | None = None
     """The path of the log file that this instance reads. Each file gets an instance of its own."""
-    _convert_argument: ClassVar[Callable[[Any], Any]] = staticmethod(to_python)
-    """The conversion from a value in data form to the argument that an action method receives."""
 
     def __init_subclass__(cls) -> None:
         super().__init_subclass__()
@@ -125,5 +123,5 @@ def implemented_actions(adapter: type[Adapter]) -> list[str]:
     return implemented
 
 
-def adapter_arguments(step: Transition, adapter: type[Adapter]) -> dict[str, Any]:
-    return {name: adapter._convert_argument(value_to_data(value)) for name, value in step.arguments.items()}
+def adapter_arguments(step: Transition) -> dict[str, Any]:
+    return {name: to_python(value_to_data(value)) for name, value in step.arguments.items()}

@@ -65,7 +65,7 @@ def run_tour(tour: Tour, adapter: type[Adapter], dfa: MonitorAutomaton) -> None:
         if monitor.failure is not None:
             raise NotAsTheModel(f"in the initial state, {describe_rejection(monitor.failure.reason)}")
         for number, step in enumerate(tour.steps, start=1):
-            event = Event(number, step.action, adapter_arguments(step, adapter))
+            event = Event(number, step.action, adapter_arguments(step))
             if monitor.allows(event):
                 _run_allowed_step(driver, event, monitor)
             elif step.state is None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any, cast
+from typing import Any
 
 from hypothesis import Phase, Verbosity, settings
 from hypothesis import strategies as st
@@ -17,16 +17,15 @@ from quorate.extensions.conformance.adapter_driver import AdapterDriver
 from quorate.extensions.conformance.automaton import MonitorAutomaton
 from quorate.extensions.conformance.configurations import Position
 from quorate.extensions.conformance.event import Event
-from quorate.extensions.conformance.legacy_adapters import legacy_adapter
 from quorate.extensions.conformance.monitor import RuntimeMonitor
 from quorate.extensions.conformance.reasons import describe_rejection
-from quorate.language.model import Model, as_model_instance
+from quorate.language.model import as_model_instance
 
 MAX_CACHED_POSITIONS = 10_000
 """Enabled calls are cached per position because Hypothesis replays a run many times with small changes."""
 
 
-def stateful(adapter: type[Adapter] | Model | type[Model], program: type | None = None) -> type[RuleBasedStateMachine]:
+def stateful(adapter: type[Adapter]) -> type[RuleBasedStateMachine]:
     """Return a Hypothesis state machine that drives an adapter through long random runs; `covers` makes short ones.
 
         TestLock = stateful(LockAdapter).TestCase
@@ -35,17 +34,14 @@ def stateful(adapter: type[Adapter] | Model | type[Model], program: type | None 
     allowing for hidden actions in between. Raises UsageError if the adapter implements no action or has no `state`
     method, or during the test if `state` returns nothing. A test fails with `NotAsTheModel` or with the code's own
     exception, and either lists the shortest failing sequence of steps found.
-
-    The legacy form `stateful(model, program)` accepts a class `program` that does not derive from `Adapter`.
     """
-    cls = cast("type[Adapter]", adapter) if program is None else legacy_adapter(cast("Model", adapter), program)
-    enabled, best_failures = EnabledCalls(cls), dict[type, FailingRun]()
+    enabled, best_failures = EnabledCalls(adapter), dict[type, FailingRun]()
 
     class BoundMachine(LockstepMachine):
         """The state machine bound to this adapter. Hypothesis creates one instance per run."""
 
         def __init__(self) -> None:
-            super().__init__(cls, enabled, best_failures)
+            super().__init__(adapter, enabled, best_failures)
 
     BoundMachine.__name__ = BoundMachine.__qualname__ = f"{type(enabled.dfa.model).__name__}Machine"
     defaults = BoundMachine.TestCase.settings
@@ -71,7 +67,7 @@ class EnabledCalls:
     """A cache of the adapter calls that the model allows in each state of the conformance monitor."""
 
     def __init__(self, adapter: type[Adapter]) -> None:
-        self.adapter, self.implemented = adapter, implemented_actions(adapter)
+        self.implemented = implemented_actions(adapter)
         self.dfa = MonitorAutomaton(as_model_instance(adapter.model), adapter.hidden)
         self._cache: dict[Position, list[AdapterCall]] = {}
 
@@ -83,9 +79,7 @@ class EnabledCalls:
             model = self.dfa.model
             steps = (step for state in monitor.possible_states() for step in model._interpreter.successors(state))
             calls = [
-                AdapterCall(step.action, adapter_arguments(step, self.adapter))
-                for step in steps
-                if step.action in self.implemented
+                AdapterCall(step.action, adapter_arguments(step)) for step in steps if step.action in self.implemented
             ]
             # Deduplicate, because several possible states may enable the same call.
             self._cache[monitor.position] = list({repr(call): call for call in calls}.values())

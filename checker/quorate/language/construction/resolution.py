@@ -13,7 +13,6 @@ from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.capacity_bounds import locate_capacity_bounds
 from quorate.language.code_analysis.overrides import rebind_fairness
 from quorate.language.collections import MissingCapacityError
-from quorate.language.construction.argument_ranges import disambiguate_ranges
 from quorate.language.construction.initial_value_hints import missing_init_error, possible_variables, suggest_init
 from quorate.language.construction.loss_step import check_loss_overrides
 from quorate.language.declarations import Declaration, Resolver
@@ -50,11 +49,7 @@ def resolve_declarations(model: Any, resolver: Resolver) -> None:
     attributes["_object_findings"] = ObjectFindings()
     attributes["_interpreter"] = Interpreter(model)
     attributes["_guards"] = {}
-    # `disambiguate_ranges` compiles actions, so it needs a provisional version of all of them.
     meta.actions = _resolve_actions(model, resolver)
-    meta.actions = tuple(disambiguate_ranges(model, action, cls._compiles) for action in meta.actions)
-    # Any guard that was derived meanwhile tests the provisional ranges.
-    model._guards.clear()
     meta.expands_properties = resolver.is_concrete and any(prop.each for prop in cls._meta.model_properties())
 
 

@@ -20,8 +20,8 @@ if TYPE_CHECKING:
     from quorate.data.results import FoundLemma
     from quorate.language.model import Model
 
-GENERATED_PREFIX, LEGACY_PREFIX = '"""Inferred lemmas for ', '"""What is always true of '
-"""The start of every generated lemma file, now and in earlier releases. No other file is overwritten."""
+GENERATED_PREFIX = '"""Inferred lemmas for '
+"""The start of every generated lemma file. No other file is overwritten."""
 
 
 def validate_save_path(file: Path) -> None:
@@ -29,9 +29,7 @@ def validate_save_path(file: Path) -> None:
     if file.suffix != ".py":
         raise UsageError(f"--save needs a .py file, not {file}", hint=f"use --save {file.with_suffix('.py').name}")
     _require_importable(file)
-    if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(
-        (GENERATED_PREFIX, LEGACY_PREFIX)
-    ):
+    if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(GENERATED_PREFIX):
         raise UsageError(f"{file} already exists and is not a generated lemma file", hint="choose another name")
 
 

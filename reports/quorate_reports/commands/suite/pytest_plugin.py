@@ -17,7 +17,6 @@ from quorate_reports.extension_table import EXTENSIONS_DIR, PYTEST_PLUGINS
 if TYPE_CHECKING:
     from quorate.analyses.suite.checks import SuiteCheck
     from quorate.analyses.suite.config import Suite
-    from quorate_reports.commands.suite.legacy_fixture import LegacyFixture
 
 SUITE_FILENAME = "quorate.toml"
 NOTE_PROPERTY = "quorate_note"
@@ -25,14 +24,6 @@ NOTE_PROPERTY = "quorate_note"
 
 class UnexpectedCheckResult(AssertionError):  # noqa: N818 - pytest shows only the message
     """A check's result differs from the expected one. The message includes the findings and any counterexample."""
-
-
-@pytest.fixture(name="quorate", scope="session")
-def quorate_fixture() -> LegacyFixture:
-    """Provide the legacy assertion API, as in `quorate.check(Raft()).holds()`."""
-    from quorate_reports.commands.suite.legacy_fixture import LegacyFixture
-
-    return LegacyFixture()
 
 
 def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:

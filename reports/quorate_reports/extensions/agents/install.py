@@ -18,8 +18,6 @@ SKILL_DIRS = (".claude/skills/quorate", ".agents/skills/quorate")
 """The project directories that agents search for skills: Claude Code's, then the one for Codex and others."""
 DIGEST_FILE = ".installed"
 """The file beside an installed skill that holds its digest, by which an update recognizes the user's edits."""
-UNRECORDED_DIGESTS = ("acbd234e9c7a72032308240b20f41d19df623d3572425fb5314e37984bb77e57",)
-"""The digests of the skill in releases that wrote no `DIGEST_FILE`."""
 WIDE_ENCODINGS = {
     codecs.BOM_UTF32_LE: "utf-32-le",
     codecs.BOM_UTF32_BE: "utf-32-be",
@@ -70,7 +68,7 @@ def _install_skill(path: Path, page: TextPage, errors: TextPage) -> None:
     skill, record = SKILL_FILE.read_bytes().replace(b"\r\n", b"\n"), path.with_name(DIGEST_FILE)
     old = path.read_bytes() if path.exists() else None
     recorded = record.read_text("latin-1").strip() if record.exists() else ""
-    if old is not None and digest(old.replace(b"\r\n", b"\n")) not in (digest(skill), recorded, *UNRECORDED_DIGESTS):
+    if old is not None and digest(old.replace(b"\r\n", b"\n")) not in (digest(skill), recorded):
         copy = write_user_file(path.with_name(f"{path.name}.new"), skill)
         errors.line(("warning: ", WARN), f"kept your edits in {path}; the current skill is in {copy}", wraps=False)
         return
