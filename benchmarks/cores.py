@@ -37,12 +37,14 @@ def prepared(number: int) -> Callable[[int], BreadthFirstSearch]:
     """Compile optimized code, and return a function that creates an unreduced search for a given thread count."""
     one = SEARCHES[number]
     model = find_model(one.model)(**one.parameters)
-    asked = [prop for prop in model.model_properties() if not prop.is_temporal and prop.name in (one.only or prop.name)]
+    asked = [
+        prop for prop in model._meta.model_properties() if not prop.is_temporal and prop.name in (one.only or prop.name)
+    ]
     build = ModelBuild(model)
     kernel = build_kernel(build.system(asked), build.cache_dir, quick=False)
     initial = [kernel.codec.encode(state) for state in model.initial_states()]
     return lambda threads: BreadthFirstSearch(
-        kernel, initial, [0] * len(model.constraints()), SearchOptions(Limits(), threads=threads)
+        kernel, initial, [0] * len(model._meta.constraints()), SearchOptions(Limits(), threads=threads)
     )
 
 

@@ -50,7 +50,7 @@ def observing(table: Table) -> None:
         seconds: list[list[float]] = [[], []]
         for turn in range(2 * TURNS):
             search = BreadthFirstSearch(
-                kernels[turn % 2], initial, [0] * len(model.constraints()), SearchOptions(Limits(), threads=1)
+                kernels[turn % 2], initial, [0] * len(model._meta.constraints()), SearchOptions(Limits(), threads=1)
             )
             began = time.process_time()
             search.run()

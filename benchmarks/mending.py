@@ -102,13 +102,16 @@ def alone(variant: type[Model]) -> type[Model]:
     handled individually, so that the repair cannot borrow from a correct one."""
     if variant._has_database:
         return variant
-    functions = [getattr(variant.lookup(name), "body", variant.lookup(name)) for name in names_used_by_actions(variant)]
+    functions = [
+        getattr(variant._meta.lookup(name), "body", variant._meta.lookup(name))
+        for name in names_used_by_actions(variant)
+    ]
     if any("super" in referenced_names(one.__code__) for one in functions if hasattr(one, "__code__")):
         return variant
     classes, made = user_classes(variant), Model
     for owner in reversed(classes):
         last = {name for name in vars(owner) if next(one for one in classes if name in vars(one)) is owner}
-        own = {name: owner.lookup(name) for name in vars(owner) if name in last - {"__dict__", "__weakref__"}}
+        own = {name: owner._meta.lookup(name) for name in vars(owner) if name in last - {"__dict__", "__weakref__"}}
         made = type(owner.__name__, (made,), {**own, "__module__": owner.__module__})
     return made
 
@@ -120,8 +123,8 @@ def unbroken(variant: type[Model], model: type[Model], point: dict[str, Any]) ->
     if variant._has_database:
         return sound(**point)
     overridden = {name for owner in user_classes(variant) if not issubclass(sound, owner) for name in vars(owner)}
-    names = [name for name in overridden if isinstance(variant.lookup(name), TEXT) and not name.startswith("__")]
-    old = {name: sound.lookup(name) for name in names if isinstance(sound.lookup(name), TEXT)}
+    names = [name for name in overridden if isinstance(variant._meta.lookup(name), TEXT) and not name.startswith("__")]
+    old = {name: sound._meta.lookup(name) for name in names if isinstance(sound._meta.lookup(name), TEXT)}
     values = {name: value for name, value in point.items() if not isinstance(old.get(name), Param)}
     return derive_model(model, old)(**values)
 

@@ -38,8 +38,8 @@ def _sources(name: str) -> dict[str, list[Path]]:
         # The package of `raft` gives the order in which to read its layers.
         "model": [Path(inspect.getfile(quorate_models.raft if name == "raft" else protocol))],
         "suite": [Path(str(shipped_suite_file(name)))],
-        "properties": _files_of(prop for model in models for prop in model.model_properties()),
-        "lemmas": _files_of(lemma for model in models for lemma in model.model_lemmas()),
+        "properties": _files_of(prop for model in models for prop in model._meta.model_properties()),
+        "lemmas": _files_of(lemma for model in models for lemma in model._meta.model_lemmas()),
     }
 
 

@@ -69,7 +69,7 @@ class Probe:
         return self.encoded[1]
 
     def decode(self, words):
-        return self.kernel.codec.decode(words, self.model.variables)
+        return self.kernel.codec.decode(words, self.model._meta.variables)
 
     def _run(self, entry, state, *, still=False, coverage=None):
         """Run a kernel entry point on one state. Return the job, the counters of pruned steps and dropped states, and
@@ -202,7 +202,7 @@ def starts(model):
 @functools.lru_cache(maxsize=8)
 def declared(model):
     """Return the model's properties and constraints, cached because the lookup is slower than evaluating them."""
-    return model.model_properties(), model.constraints()
+    return model._meta.model_properties(), model._meta.constraints()
 
 
 def dropped_by(model, state):
@@ -216,8 +216,8 @@ def dropped_by(model, state):
 
 def native_steps(model, state):
     """Compute the expected result of `Probe.steps` in native Python."""
-    answers = {action.name: Answer() for action in model.actions if action.kind != "init"}
-    for step in model.transitions(state):
+    answers = {action.name: Answer() for action in model._meta.actions if action.kind != "init"}
+    for step in model._interpreter.transitions(state):
         answer = answers.setdefault(step.action, Answer())
         if answer.fault:
             continue
@@ -272,10 +272,10 @@ def native_step_values(model, state, new):
 
 def native_step_findings(model, state):
     """Compute the expected result of `Probe.step_findings` in native Python, assuming that no step fails."""
-    names = [*(action.name for action in model.actions if action.kind != "init"), *losses(model)]
+    names = [*(action.name for action in model._meta.actions if action.kind != "init"), *losses(model)]
     found, steps = dict.fromkeys(names), Counter()
     invariants = [prop for prop in declared(model)[0] if prop.kind == "step_invariant"]
-    for step in model.transitions(state):
+    for step in model._interpreter.transitions(state):
         if step.state is None or found[step.action] is not None:
             continue
         steps[step.action] += 1
@@ -290,7 +290,7 @@ def native_step_findings(model, state):
 
 
 def losses(model):
-    return [f"lose_{name}" for name, kind in model.variables.items() if getattr(kind, "loss", False)]
+    return [f"lose_{name}" for name, kind in model._meta.variables.items() if getattr(kind, "loss", False)]
 
 
 # Only the kernel fails on results beyond 64 bits, since Python's integers are unbounded.
@@ -328,7 +328,7 @@ def differences(probe, state):
     if not any(answer.fault for answer in native.values()):
         pairs.append((native_step_findings(model, state), probe.step_findings(state)))
         # Versions cannot be matched up between two separately encoded states.
-        steps = () if state._has_versions else model.transitions(state)
+        steps = () if state._has_versions else model._interpreter.transitions(state)
         for new in dict.fromkeys(step.state for step in steps if step.state is not None):
             pairs.append((native_step_values(model, state, new), probe.step_values(state, new)))
     return found + [line for pair in pairs for line in unequal(*pair)]

@@ -19,7 +19,7 @@ class Solved:
 
     def __init__(self, model):
         self.model = model
-        properties = [prop for prop in model.model_properties() if not prop.is_temporal]
+        properties = [prop for prop in model._meta.model_properties() if not prop.is_temporal]
         self.encoding = ModelEncoding(ModelBuild(model), properties)
         self.state = self.encoding.fresh_state("s")
         self.steps = [
@@ -87,9 +87,9 @@ class Solved:
 
 def native_successors(probe, model, state):
     """Compute the expected result of `Solved.successors` in native Python."""
-    names = [*(action.name for action in model.actions if action.kind != "init"), *probe.losses(model)]
+    names = [*(action.name for action in model._meta.actions if action.kind != "init"), *probe.losses(model)]
     found = {name: (set(), [False], [False]) for name in names}
-    for step in model.transitions(state):
+    for step in model._interpreter.transitions(state):
         states, cut, fails = found[step.action]
         cut.append(step.cut)
         if step.fault is not None:
@@ -116,7 +116,7 @@ def agree(probe, solved, most):
                     assert found.get(name, (set(), False, False)) == answer, f"{name} in\n{state}"
             values = {name: value is True for name, value in probe.native_values(solved.model, state).items()}
             assert solved.values() == values, f"in the state\n{state}"
-            for prop in solved.model.model_properties():
+            for prop in solved.model._meta.model_properties():
                 if values.get(prop.name) is False:
                     # Every violation or error in a property must be explainable.
                     reason = explain_property(prop, solved.model.at(state))

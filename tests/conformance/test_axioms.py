@@ -22,7 +22,7 @@ def theory_of(model):
     """Return the theory of a proof of the model, with the axioms of all its queries."""
     build = ModelBuild(model).with_history()
     properties = select_goals(build.model, None, None, ()).candidates
-    free = [name for name, parameter in build.model.parameters().items() if parameter.choices is None]
+    free = [name for name, parameter in build.model._meta.parameters().items() if parameter.choices is None]
     solver = ParameterizedSolver(build, properties, free)
     for action in (None, *range(len(solver.system.actions))):
         solver.encode_obligations(range(len(properties)), action)

@@ -167,7 +167,7 @@ def random_states(model, count):
             return kind.check([value(kind.element) for _ in range(draw.randint(0, kind.max_len))])
         return kind.unrank(draw.randrange(kind.cardinality))
 
-    return [State(model.variables, tuple(map(value, model.variables.values()))) for _ in range(count)]
+    return [State(model._meta.variables, tuple(map(value, model._meta.variables.values()))) for _ in range(count)]
 
 
 @pytest.mark.slow

@@ -37,7 +37,7 @@ def compare(model, in_each_mode):
         graph = InterpretedSearch(model, MAX_STATES, lambda: False).explore_all()
     except TooManyStatesError:
         return
-    names = [prop.name for prop in model.model_properties() if prop.kind == "invariant"]
+    names = [prop.name for prop in model._meta.model_properties() if prop.kind == "invariant"]
     violated = {name for names in graph.violates.values() for name in names}
 
     def run(cache, **options):

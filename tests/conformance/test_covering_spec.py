@@ -81,7 +81,9 @@ def reachable_states(model):
     states = set(model.initial_states())
     pending = list(states)
     while pending:
-        successors = {step.state for step in model.transitions(pending.pop()) if not is_pruned(model, step)}
+        successors = {
+            step.state for step in model._interpreter.transitions(pending.pop()) if not is_pruned(model, step)
+        }
         pending += successors - states
         states |= successors
     return states

@@ -27,7 +27,7 @@ def program_of(model, broken):
 
     def taking(name):
         def take(self, **arguments):
-            for step in broken.transitions(self.at, only=name):
+            for step in broken._interpreter.transitions(self.at, only=name):
                 same = {key: to_python(value_to_data(value)) for key, value in step.arguments.items()} == arguments
                 if step.state is not None and same:
                     self.at = step.state
@@ -37,7 +37,7 @@ def program_of(model, broken):
         return take
 
     Program.model = model
-    for action in model.actions:
+    for action in model._meta.actions:
         setattr(Program, action.name, taking(action.name))
     return Program
 

@@ -175,7 +175,7 @@ class Four(Model):
 
 def classes_and_hashes(model, renamed):
     """Return the number of orbits of all states, and the number of distinct hashes among them."""
-    kinds, nodes = list(model.variables.values()), list(model.N.values())
+    kinds, nodes = list(model._meta.variables.values()), list(model.N.values())
     exchanges = [dict(zip(nodes, order, strict=True)) for order in itertools.permutations(nodes)]
     hashes = {}
     for values in itertools.product(*(kind.values() for kind in kinds)):

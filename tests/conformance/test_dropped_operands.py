@@ -72,8 +72,11 @@ def load(probe, folder):
 
 def random_states(model, count):
     choose = random.Random(0).choice
-    domains = {name: [kind.to_data(value) for value in kind.values()] for name, kind in model.variables.items()}
-    return [model.state_from_data({name: choose(values) for name, values in domains.items()}) for _ in range(count)]
+    domains = {name: [kind.to_data(value) for value in kind.values()] for name, kind in model._meta.variables.items()}
+    return [
+        model._interpreter.state_from_data({name: choose(values) for name, values in domains.items()})
+        for _ in range(count)
+    ]
 
 
 @pytest.mark.slow_after_first

@@ -162,14 +162,14 @@ def test_each_engine_finds_a_duplicate_at_capacity_one(analysis):
 
 def test_only_the_explicit_keyword_on_a_fifo_network_adds_steps():
     explicit = echo(duplicates=True)
-    assert [step.name for step in explicit().actions] == ["ask", "hear", "duplicate_and_hear"]
+    assert [step.name for step in explicit()._meta.actions] == ["ask", "hear", "duplicate_and_hear"]
     assert correction_names(explicit()) == ("fifo-duplicates",)
 
     class Reliable(explicit):
         network = Network(explicit.Ask | explicit.Reply, order="fifo", capacity=2)
 
     for model in (echo()(), echo(duplicates=False)(), explicit(order=Order.ANY), Reliable()):
-        assert [step.name for step in model.actions] == ["ask", "hear"]
+        assert [step.name for step in model._meta.actions] == ["ask", "hear"]
         assert correction_names(model) == ()
 
 
@@ -187,7 +187,7 @@ def test_a_subclass_that_adds_the_keyword_or_a_handler_gets_duplicates():
             self.heard = min(MAX_HEARD, self.heard + 1 + twice)
 
     assert interpreted_states(Duplicating()) == brute_force(2)
-    assert [step.name for step in Extended().actions] == ["ask", "count", "duplicate_and_count"]
+    assert [step.name for step in Extended()._meta.actions] == ["ask", "count", "duplicate_and_count"]
 
 
 @pytest.mark.slow

@@ -18,7 +18,7 @@ def asking(text, probe, folder):
     """Return the model with an added invariant for each action that `enabled` supports, and those actions' names."""
     model = probe.load(text, folder)()
     lines, asked = [], []
-    for action in model.actions:
+    for action in model._meta.actions:
         if action.kind != "action" or not action.arguments.keys() <= SERVERS.keys():
             continue
         try:
@@ -37,7 +37,7 @@ def asking(text, probe, folder):
 
 def is_possible(model, state, action, arguments):
     """Return True if the step succeeds, is pruned by a bound, or raises a runtime error."""
-    return any(step.arguments == arguments for step in model.transitions(state, only=action.name))
+    return any(step.arguments == arguments for step in model._interpreter.transitions(state, only=action.name))
 
 
 def hold_against(text, probe, folder, most, solved=None):
@@ -45,8 +45,8 @@ def hold_against(text, probe, folder, most, solved=None):
     model, asked = asking(text, probe, folder)
     seen, counts = list(probe.starts(model))[:most], {True: 0, False: 0}
     for state in seen:
-        for action in model.actions:
-            for arguments, _ in model.choices(action, state) if action.name in asked else ():
+        for action in model._meta.actions:
+            for arguments, _ in model._interpreter.choices(action, state) if action.name in asked else ():
                 view = model.at(state)
                 try:
                     value = view.enabled(getattr(view, action.name), *arguments.values())

@@ -30,9 +30,9 @@ def tier(model):
 def validated(name, **effort):
     """Validate all actions, invariants and lemmas of a model, with all its integer parameters free."""
     model = with_history((SMALL_MODELS.get(name) or find_model(name))())
-    declared = dict.fromkeys([*model.model_properties(), *model.model_lemmas()])
+    declared = dict.fromkeys([*model._meta.model_properties(), *model._meta.model_lemmas()])
     properties = [prop for prop in declared if prop.kind in ("invariant", "step_invariant")]
-    free = [name for name, parameter in model.parameters().items() if parameter.choices is None]
+    free = [name for name, parameter in model._meta.parameters().items() if parameter.choices is None]
     if name == "Unrolled":
         free.remove("length")
     solver = ParameterizedSolver(ModelBuild(model), properties, free)

@@ -24,7 +24,7 @@ def reached(model, random, walks=3):
         state = start
         for _ in range(5 * len(nodes)):
             arguments = {"i": random.choice(nodes), "j": random.choice(nodes)}
-            step = model._interpreter.run_action(random.choice(model.actions), arguments, state)
+            step = model._interpreter.run_action(random.choice(model._meta.actions), arguments, state)
             state = state if step is None or step.state is None else step.state
             states[state] = None
     return list(states)
@@ -40,7 +40,7 @@ def try_model(seed, make_writer, probe, folder):
         values.append((small.nodes, [getattr(small.at(s), f"quantity{number}")() for s in reached(small, random)]))
     text = writer.model(writer.claims(values))
     model = probe.load(text, folder)
-    claims = model.model_properties()
+    claims = model._meta.model_properties()
     asker = ParameterizedSolver(ModelBuild(model()), claims, ["nodes"])
     if any(asker.step_errors()):
         return Counter(refused=len(claims))

@@ -221,9 +221,9 @@ def test_compiled_code_behaves_as_in_cpython(topic, load, probe):
     model = load(COMPILED[topic])
     kernel = probe.Probe(model)
     choose = random.Random(0).choice
-    domains = {name: [kind.to_data(value) for value in kind.values()] for name, kind in model.variables.items()}
+    domains = {name: [kind.to_data(value) for value in kind.values()] for name, kind in model._meta.variables.items()}
     for _ in range(60):
-        state = model.state_from_data({name: choose(values) for name, values in domains.items()})
+        state = model._interpreter.state_from_data({name: choose(values) for name, values in domains.items()})
         assert probe.differences(kernel, state) == [], state
 
 

@@ -185,7 +185,7 @@ def assert_is_execution(trace, unrestricted):
     states = [unrestricted._interpreter.state_from_data(step.state) for step in trace.steps]
     assert states[0] in unrestricted.initial_states()
     for (old, new), step in zip(itertools.pairwise(states), trace.steps[1:], strict=True):
-        assert any(other.state == new for other in unrestricted.transitions(old, only=step.action))
+        assert any(other.state == new for other in unrestricted._interpreter.transitions(old, only=step.action))
 
 
 def compare(seed, tmp_path, monkeypatch):

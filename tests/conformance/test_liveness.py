@@ -159,14 +159,14 @@ class Together(Walk):
 def placed(graph: Edges, model_class=Walk) -> Walk:
     """Return a model of the graph. Its initial states are injected so that all graphs share one compiled model."""
     model = model_class()
-    (declared,) = model.initial_transitions()
+    (declared,) = model._interpreter.initial_transitions()
     values = {f"{name}_edges": {a: set() for a in range(SIZE)} for name in ACTIONS}
     for name, old, new in graph.steps():
         values[f"{name}_edges"][old].add(new)
     values |= {"cut": graph.cut, "p_states": graph.p, "q_states": graph.q}
     initial = []
     for first in sorted(graph.start):
-        state = {name: model.variables[name].check(value) for name, value in (values | {"here": first}).items()}
+        state = {name: model._meta.variables[name].check(value) for name, value in (values | {"here": first}).items()}
         initial.append(Transition("init", {}, model._interpreter.make_state(dict(declared.state) | state)))
     vars(model)["_injected"] = initial
     return model

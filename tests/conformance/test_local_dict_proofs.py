@@ -82,7 +82,7 @@ def test_encoding_for_any_size_agrees_with_cpython(probe, folder):
     assert not any(solver.step_errors())
     comparisons = validate_fully(solver, model, [], seed=1).counts
     assert {subject.split()[1] for subject in comparisons if subject.startswith("action")} == {
-        action.name for action in model.actions
+        action.name for action in model._meta.actions
     }
 
 
@@ -91,7 +91,7 @@ def test_encoding_for_any_size_agrees_with_cpython(probe, folder):
 @pytest.mark.parametrize("claim", [*TRUE_CLAIMS, *FALSE_CLAIMS])
 def test_only_true_claims_are_proved_for_any_size(claim, probe, folder):
     model = probe.load(f"{MODEL}\n    @invariant\n    def claim(self):\n        {claim}\n", folder)()
-    solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+    solver = ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["nodes"])
     assert solver.property_error(0) is None
     prover = ParameterizedProver(solver.build, solver, 2.0, lambda: False, lambda line: None, workers=1)
     prover.run(InProcessPool(solver), prover.indices, 1)

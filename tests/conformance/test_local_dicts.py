@@ -179,11 +179,11 @@ def test_accepted_code_behaves_as_in_cpython(bodies, load, probe):
     model = load(bodies)
     kernel = probe.Probe(model)
     choose = random.Random(0).choice
-    domains = {name: [kind.to_data(value) for value in kind.values()] for name, kind in model.variables.items()}
+    domains = {name: [kind.to_data(value) for value in kind.values()] for name, kind in model._meta.variables.items()}
     # Short sequences are rare among all sequences.
     domains["log"] += [log for log in domains["log"] if len(log) < 2] * 5
     for _ in range(100):
-        state = model.state_from_data({name: choose(values) for name, values in domains.items()})
+        state = model._interpreter.state_from_data({name: choose(values) for name, values in domains.items()})
         assert probe.differences(kernel, state) == [], state
 
 
@@ -217,7 +217,7 @@ def test_unsupported_code_is_refused_with_a_hint(body, code, load):
 def test_a_missing_enum_value_is_a_runtime_error(value, load, probe):
     model = load([f"self.flag = Level({value}) is Level.HIGH"])
     [state] = model.initial_states()
-    assert all(step.fault for step in model.transitions(state))
+    assert all(step.fault for step in model._interpreter.transitions(state))
     assert probe.Probe(model).steps(state)["example_0"].fault == "key"
 
 
@@ -227,7 +227,7 @@ def test_an_explanation_shows_the_names_that_a_filter_binds(probe, folder):
     )
     action = "    @action()\n    def step(self):\n        self.x = 1\n"
     model = probe.load(MODEL + action + invariant, folder)()
-    [prop] = model.model_properties()
+    [prop] = model._meta.model_properties()
     reason = explain_property(prop, model.at(next(iter(model.initial_states()))))
     assert dict(reason.bindings)["t"] == "1"
 

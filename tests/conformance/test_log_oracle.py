@@ -302,7 +302,7 @@ def test_merged_files(scenario, check, seeds):
 def test_oracle_describes_the_model():
     model = Cells()
     for x, y in product(range(SIZE), repeat=2):
-        steps = model.successors(model.state_from_data({"x": x, "y": y}))
-        for name in (step.name for step in model.actions):
+        steps = model.successors(model._interpreter.state_from_data({"x": x, "y": y}))
+        for name in (step.name for step in model._meta.actions):
             reached = {(step.state["x"], step.state["y"]) for step in steps if step.action == name}
             assert reached == set(results({"action": name}, (x, y)))

@@ -107,14 +107,14 @@ class Case:
 
     def model(self, near):
         model = Ways()
-        (declared,) = model.initial_transitions()
+        (declared,) = model._interpreter.initial_transitions()
         values = {f"{name}_edges": {a: set() for a in range(SIZE)} for name in ACTIONS}
         for name, a, b in self.edges:
             values[f"{name}_edges"][a].add(b)
         values |= {"near": near, "p_states": self.true["p"], "q_states": self.true["q"]}
         found = []
         for here in sorted(self.starts):
-            state = {name: model.variables[name].check(one) for name, one in (values | {"here": here}).items()}
+            state = {name: model._meta.variables[name].check(one) for name, one in (values | {"here": here}).items()}
             found.append(Transition("init", {}, model._interpreter.make_state(dict(declared.state) | state)))
         vars(model)["_injected"] = found
         return model

@@ -93,7 +93,7 @@ def test_helper_equals_its_inlined_body_in_steps_and_enabled(style, probe, folde
     )
     model = probe.load(model_text(actions, [style, style, draw.choice([*STYLES])], extra=witnesses), folder)()
     for a, b, number, k in itertools.product(range(TOP + 1), range(TOP + 1), range(3), range(-1, 4)):
-        view = model.at(model.state_from_data({"a": a, "b": b}))
+        view = model.at(model._interpreter.state_from_data({"a": a, "b": b}))
         assert view.enabled(getattr(view, f"act{number}"), k) == ((number, k) in oracle_steps(actions, (a, b)))
     result, states = quorate.check(model), oracle_states(actions)
     assert result.states.distinct == len(states)
@@ -183,7 +183,7 @@ class M(Model):
         states += {step.state for step in model.successors(state)} - set(states)
         view = model.at(state)
         received = {step.arguments["m"] for step in model.successors(state) if step.action == "hear"}
-        assert {m for m in model.variables["network"].union.values() if view.enabled(view.hear, m)} == received
+        assert {m for m in model._meta.variables["network"].union.values() if view.enabled(view.hear, m)} == received
     assert quorate.check(model, audit=True).states.distinct == len(states)
 
 

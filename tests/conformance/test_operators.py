@@ -76,7 +76,7 @@ def test_arithmetic_matches_python_on_boundary_values(name, probe, programs, fol
             if isinstance(expected, int) and abs(expected) > BIG:
                 continue
             x, y = (*operands, corners[0])[:2]
-            compare(probe, kernel, type(start)(kernel.model.variables, (x, y, expected)))
+            compare(probe, kernel, type(start)(kernel.model._meta.variables, (x, y, expected)))
             tried += 1
     assert tried >= len(corners)
 
@@ -102,7 +102,7 @@ def test_arithmetic_in_narrow_ranges(name, probe, programs, folder):
     for x, y in itertools.product(SMALL, repeat=2):
         pairs = [(min(max(v, low), high)) for low, high in corners.values() for v in (x, y)]
         for result in {0, -1, 1, 3, -8, 24, *(_value(row, pairs[i : i + len(row.operands)]) for i in (0, 2, 4, 6))}:
-            compare(probe, kernel, type(start)(kernel.model.variables, (result, *pairs)))
+            compare(probe, kernel, type(start)(kernel.model._meta.variables, (result, *pairs)))
 
 
 def _value(row, operands):
@@ -140,7 +140,7 @@ def test_collection_operators_match_python(name, kind, probe, folder):
     text = "\n".join([*lines, *properties(dict.fromkeys(conditions))])
     kernel = probe.Probe(probe.load(text, folder)())
     model, start = kernel.model, kernel.model.initial_states()[0]
-    items = list(model.types["Item"].values())
+    items = list(model._meta.types["Item"].values())
     items = [*items[:3], *items[-2:]]
     samples = [[], items[:1], items[1:3], [items[0], items[-1]], items[:4]]
     for left, right in itertools.product(samples, repeat=2):
@@ -148,5 +148,7 @@ def test_collection_operators_match_python(name, kind, probe, folder):
             for size in {len(left), len({*left, *right})}:
                 given = {"a": left, "b": right, "c": left, "d": right, "s": left[:3], "t": [*right, *right]}
                 values = [set(v) if n in "abcd" else v for n, v in given.items()]
-                checked = [kind.check(v) for kind, v in zip(model.variables.values(), [*values, x, size], strict=True)]
-                compare(probe, kernel, type(start)(model.variables, tuple(checked)))
+                checked = [
+                    kind.check(v) for kind, v in zip(model._meta.variables.values(), [*values, x, size], strict=True)
+                ]
+                compare(probe, kernel, type(start)(model._meta.variables, tuple(checked)))

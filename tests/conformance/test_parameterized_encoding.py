@@ -40,8 +40,8 @@ LARGER = [
 def validated(model, work):
     """Validate each encodable property. Return the comparison counts, or None if an action cannot be encoded."""
     model = with_history(model)
-    free = [name for name, parameter in model.parameters().items() if parameter.choices is None]
-    listed = [*model.model_properties(), *model.model_lemmas()]
+    free = [name for name, parameter in model._meta.parameters().items() if parameter.choices is None]
+    listed = [*model._meta.model_properties(), *model._meta.model_lemmas()]
     properties = [prop for prop in listed if prop.kind in ("invariant", "step_invariant")]
     asker = ParameterizedSolver(ModelBuild(model), properties, free)
     if any(asker.step_errors()):
@@ -52,9 +52,9 @@ def validated(model, work):
 
 def assert_fully_validated(model):
     checked = validated(model, 200_000)
-    listed = [*model.model_properties(), *model.model_lemmas()]
+    listed = [*model._meta.model_properties(), *model._meta.model_lemmas()]
     assert {subject.split()[1] for subject in checked if subject.startswith("action")} >= {
-        action.name for action in model.actions if action.kind != "init"
+        action.name for action in model._meta.actions if action.kind != "init"
     }
     assert all(checked[f"property {prop.name}"] for prop in listed if prop.kind in ("invariant", "step_invariant"))
     assert min(checked["initial states"], checked["axioms"]) >= 2
@@ -181,7 +181,7 @@ def proved_and_searched(text, probe, folder, most):
     Return the numbers of proved and unproved invariants."""
     model = probe.load(text, folder)
     note(text)
-    invariants = [prop for prop in model.model_properties() if prop.kind == "invariant"]
+    invariants = [prop for prop in model._meta.model_properties() if prop.kind == "invariant"]
     asker = ParameterizedSolver(ModelBuild(model()), invariants, ["nodes", "given"])
     build = asker.build
     if any(asker.step_errors()):

@@ -86,7 +86,7 @@ def model_of(tmp_path):
 
 def second_value(model):
     """Instantiate a model with the value of P that is not its default, so that a leaked default is noticed."""
-    parameter = model.parameters()["P"]
+    parameter = model._meta.parameters()["P"]
     return model(P=next(text for text in parameter.choices or ["3"] if parameter.parse(text) != parameter.default))
 
 
@@ -263,12 +263,12 @@ def state_graph(model):
     seen = set(states)
     steps = []
     for state in states:
-        for step in model.transitions(state):
+        for step in model._interpreter.transitions(state):
             steps.append((state.to_data(), step.action, step.state and step.state.to_data()))
             if step.state is not None and step.state not in seen:
                 seen.add(step.state)
                 states.append(step.state)
-    return {name: kind.describe() for name, kind in model.types.items()}, steps
+    return {name: kind.describe() for name, kind in model._meta.types.items()}, steps
 
 
 @pytest.mark.parametrize(("template", "arguments", "option"), list(options()))

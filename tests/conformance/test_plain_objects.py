@@ -156,7 +156,7 @@ def random_state(rng, model):
     servers = [model.Server.to_data(server) for server in model.Server]
     peers = [[s, {"term": rng.randrange(8), "log": entries(), "votes": {"#set": servers[:1]}}] for s in servers]
     spare = rng.choice([None, {"value": 2}, {"value": 5}])
-    return model.state_from_data(
+    return model._interpreter.state_from_data(
         {"peers": {"#map": peers}, "queue": entries(), "spare": spare, "out": rng.randrange(8)}
     )
 
@@ -204,7 +204,7 @@ def test_random_actions_agree_with_plain_objects(types, seed, probe, folder):
     exec(f"class Oracle:\n    Entry, Peer = Entry, Peer\n{methods(bodies)}", scope)
     outcomes = Counter()
     for state in [random_state(rng, model) for _ in range(4)]:
-        for step in model.transitions(state):
+        for step in model._interpreter.transitions(state):
             if step.fault is not None and step.fault.kind == "reference":
                 outcomes["refused"] += 1
                 continue
@@ -214,7 +214,7 @@ def test_random_actions_agree_with_plain_objects(types, seed, probe, folder):
             outcomes["fails" if actual is None else "agrees"] += 1
     assert outcomes["agrees"] > 4 * outcomes["refused"]
 
-    actions = [action for action in model.actions if action.kind != "init"]
+    actions = [action for action in model._meta.actions if action.kind != "init"]
     compiled = [body for body, action in zip(bodies, actions, strict=True) if can_compile(model, action)]
     assert len(compiled) >= 10
     native = load(probe, folder, types, compiled[:12])

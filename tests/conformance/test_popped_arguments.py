@@ -53,11 +53,11 @@ def test_accepted_code_behaves_as_in_cpython(body, probe, folder):
     model = probe.load(MODEL.replace("BODY", body), folder)()
     kernel = probe.Probe(model)
     choose = random.Random(0).choice
-    kinds = {name: model.variables[name] for name in ("x", "queue", "log")}
+    kinds = {name: model._meta.variables[name] for name in ("x", "queue", "log")}
     domains = {name: [kind.to_data(value) for value in kind.values()] for name, kind in kinds.items()}
-    domains["network"] = [model.variables["network"].to_data(frozenset())]
+    domains["network"] = [model._meta.variables["network"].to_data(frozenset())]
     for _ in range(60):
-        state = model.state_from_data({name: choose(values) for name, values in domains.items()})
+        state = model._interpreter.state_from_data({name: choose(values) for name, values in domains.items()})
         assert probe.differences(kernel, state) == [], state
 
 

@@ -41,8 +41,8 @@ def test_example_has_the_documented_violations(example, count, broken, name, tmp
     path.write_text(PREAMBLE + example)
     model = find_model(f"{path}:{name}")()
     fails = {prop: int(steps) for prop, steps in re.findall(r"(\w+) fails after (\d+) steps", broken)}
-    assert fails.keys() <= {prop.name for prop in model.model_properties()}
-    for prop in model.model_properties():
+    assert fails.keys() <= {prop.name for prop in model._meta.model_properties()}
+    for prop in model._meta.model_properties():
         result = quorate.check(model, properties=[prop.name], keep_going=True)
         assert result.states.distinct == int(count)
         if not prop.is_temporal:

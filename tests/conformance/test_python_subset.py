@@ -65,11 +65,11 @@ def test_examples_behave_as_in_cpython(examples, load, probe):
     model = load(examples)
     kernel = probe.Probe(model)
     choose = random.Random(0).choice
-    domains = {name: [kind.to_data(value) for value in kind.values()] for name, kind in model.variables.items()}
+    domains = {name: [kind.to_data(value) for value in kind.values()] for name, kind in model._meta.variables.items()}
     # Short sequences are rare among all sequences.
     domains["log"] += [log for log in domains["log"] if len(log) < 2] * 10
     for _ in range(100):
-        state = model.state_from_data({name: choose(values) for name, values in domains.items()})
+        state = model._interpreter.state_from_data({name: choose(values) for name, values in domains.items()})
         assert probe.differences(kernel, state) == [], state
 
 

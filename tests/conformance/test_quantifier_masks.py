@@ -140,7 +140,7 @@ def check(random, probe, folder):
     assert len([item for item in masks if item is not None]) > CONDITIONS / 4
     assert not all(can_speculate(item.mask.condition) for item in asked)
     for _ in range(STATES):
-        state = writer.state(kernel.system.variables, model.variables)
+        state = writer.state(kernel.system.variables, model._meta.variables)
         differences = probe.differences(kernel, state)
         assert not differences, f"in the state\n{state}\n" + "\n".join(differences)
         loops.values(state)

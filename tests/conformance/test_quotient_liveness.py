@@ -147,7 +147,7 @@ def compare(model):
 def fair_state_counts(model, seed, *, symmetry):
     """Count the states on a fair cycle, under random fairness and within each set of states that a property names."""
     rng, counts = random.Random(seed), []
-    temporal = tuple(model.model_properties())
+    temporal = tuple(model._meta.model_properties())
     with Exploration(ModelBuild(model), temporal, SearchOptions(Limits(), bool, threads=1, symmetry=symmetry)) as run:
         assert run.run() is None
         checker = LivenessChecker(model, run.search, temporal, (), None, run.cache_dir)
@@ -161,7 +161,7 @@ def fair_state_counts(model, seed, *, symmetry):
                 rng.choice([quorate.weak, quorate.strong])(
                     step.name, per=[name for name in step.arguments if rng.random() < 0.8]
                 )
-                for step in model.actions * 2
+                for step in model._meta.actions * 2
                 if rng.random() < 0.45
             ]
             table = checker.labels.fairness_tables(constraints)

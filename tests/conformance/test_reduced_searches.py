@@ -69,7 +69,7 @@ def random_model(seed):
 
 def count_projections(model, project):
     """Return the number of distinct projections of the reachable states, by brute force in CPython."""
-    level = {step.state for step in model.initial_transitions()}
+    level = {step.state for step in model._interpreter.initial_transitions()}
     seen = set(level)
     while level:
         level = {step.state for state in level for step in model.successors(state)} - seen
@@ -88,7 +88,7 @@ def compare_random_model(seed, probe, folder, limit):
     full, reduced = check(build, keep_going=True), check(build, keep_going=True, reduce=True)
     assert (reduced.exit_code, lengths(reduced)) == (full.exit_code, lengths(full)), seed
     assert not any(search.is_fallback for search in reduced.reductions), seed
-    groups = group_by_cone(build, build.model.model_properties())
+    groups = group_by_cone(build, build.model._meta.model_properties())
     for group, search in zip(groups, reduced.reductions, strict=False):
         if search.removed and not search.dead_cells and full.states.distinct <= limit:
             assert count_projections(build.model, group.slice.project) == search.distinct, seed
@@ -119,7 +119,7 @@ def test_random_models_of_the_whole_language(data, probe, programs, folder):
     text = data.draw(programs.models)
     note(text)
     build = ModelBuild(probe.load(text, folder))
-    for prop in (prop for prop in build.model.model_properties() if not prop.is_temporal):
+    for prop in (prop for prop in build.model._meta.model_properties() if not prop.is_temporal):
         try:
             if group_by_cone(build, [prop])[0].slice is None:
                 continue
@@ -150,7 +150,7 @@ def shipped_variants():
 @pytest.mark.parametrize(("variant", "is_quick"), list(shipped_variants()))
 def test_a_shipped_variant_fails_after_as_many_steps(variant, is_quick, sweep_eagerly):
     build = ModelBuild(variant(**variant.expected.found_at))
-    declared = build.model.model_properties()
+    declared = build.model._meta.model_properties()
     names = [prop.name for prop in declared if variant.expected.matches(prop.name) and not prop.is_temporal]
     if not names:
         pytest.skip("the variant violates no invariant")

@@ -53,7 +53,7 @@ def compare(worker, monkeypatch, tmp_path_factory):
     monkeypatch.setattr("quorate.analyses.check.check._has_transient_states", lambda *_: False)
 
     def all_ways(model, *, keep_going, most):
-        names = [prop.name for prop in model.model_properties() if not prop.is_temporal]
+        names = [prop.name for prop in model._meta.model_properties() if not prop.is_temporal]
         options = {"properties": names, "deadlock": True, "keep_going": keep_going}
         states = check(model, symmetry=False, max_states=most, **options)
         depth = len(states.levels) - 1 if states.states.distinct >= most else None

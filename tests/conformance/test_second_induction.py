@@ -51,7 +51,7 @@ TWINS = list(twins(5))
 def prove(model, free=None, **build_options):
     build = ModelBuild(model, **build_options).with_history()
     selection = select_goals(build.model, None, None, ())
-    free = list(build.model.parameters()) if free is None else free
+    free = list(build.model._meta.parameters()) if free is None else free
     return prove_parameterized(
         build, selection.goals, selection.candidates, free, ProofOptions(query_time=10), Deadline()
     )
@@ -60,7 +60,7 @@ def prove(model, free=None, **build_options):
 def check_again(model, budget=INDUCTION_BUDGET, interrupted=lambda: False, grow=None):
     """Run only the second induction, as if all invariants and lemmas had been proved."""
     build = ModelBuild(model).with_history()
-    free = [name for name, parameter in build.model.parameters().items() if parameter.choices is None]
+    free = [name for name, parameter in build.model._meta.parameters().items() if parameter.choices is None]
     solver = ParameterizedSolver(build, select_goals(build.model, None, None, ()).candidates, free)
     comparison = PythonComparison(ProofTerms(solver), BiasedRandom(0), interrupted)
     goals = [PropertySubject(index, code) for index, code in enumerate(solver.system.properties)]
@@ -159,7 +159,7 @@ QUERY_AXIOM_FAULTS = [
 @pytest.mark.parametrize(("model", "planted"), QUERY_AXIOM_FAULTS, ids=["quorum", "majority", "two sums"])
 def test_samples_catch_a_fault_in_an_axiom_that_only_queries_need(model, planted, monkeypatch):
     """Validation saw neither the axioms that are built on demand, nor those that a worker process generates."""
-    assert len(prove(model).goals) == len(model.model_properties())
+    assert len(prove(model).goals) == len(model._meta.model_properties())
     planted.plant(monkeypatch)
     disable(monkeypatch, SamplingRounds, "run")
     assert prove(model).mistranslation.subject == "the axioms"

@@ -427,10 +427,10 @@ def test_network_order_from_a_parameter_equals_a_literal_order(order, other, pro
     model = probe.load(parameterized, folder)(order=order)
     assert probe.agree(probe.Probe(model), most=120) > 20
     literal_model = probe.load(literal, folder)()
-    assert [s.state.to_data() for s in model.transitions(model.initial_states()[0])] == [
-        s.state.to_data() for s in literal_model.transitions(literal_model.initial_states()[0])
+    assert [s.state.to_data() for s in model._interpreter.transitions(model.initial_states()[0])] == [
+        s.state.to_data() for s in literal_model._interpreter.transitions(literal_model.initial_states()[0])
     ]
-    assert model.types["one"].form == literal_model.types["one"].form
+    assert model._meta.types["one"].form == literal_model._meta.types["one"].form
 
 
 ORDER = """

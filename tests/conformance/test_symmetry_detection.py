@@ -23,8 +23,10 @@ def exchange(everything):
     """A function that applies a node permutation to a state of a model."""
 
     def exchanged(model, state, names):
-        pairs = ((kind, state[name]) for name, kind in model.variables.items())
-        return State(model.variables, tuple(everything.renamed(getattr(k, "contents", k), v, names) for k, v in pairs))
+        pairs = ((kind, state[name]) for name, kind in model._meta.variables.items())
+        return State(
+            model._meta.variables, tuple(everything.renamed(getattr(k, "contents", k), v, names) for k, v in pairs)
+        )
 
     return exchanged
 

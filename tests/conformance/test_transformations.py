@@ -243,7 +243,7 @@ def plain_state(state):
 
 def labelled_steps(model, state):
     """Return the successors of a state by action and arguments."""
-    names = {action.name: action.arg_names for action in model.actions}
+    names = {action.name: action.arg_names for action in model._meta.actions}
     return {
         (step.action, tuple(plain(step.arguments[name]) for name in names[step.action])): step.state
         for step in model.successors(state)
@@ -256,7 +256,7 @@ def labelled_steps(model, state):
 def test_faults_timers_processes_and_templates_agree_with_the_oracle(tmp_path, seed, spelling):
     spec, draw = random_spec(seed), random.Random(seed)
     model, oracle = build(tmp_path, spec, spelling, crash=2, partition=1), Oracle(spec, crashes=2, partitions=1)
-    [initial], [once] = model.initial_states(), model.model_properties()
+    [initial], [once] = model.initial_states(), model._meta.model_properties()
     assert plain_state(initial) == oracle.initial
     seen = set()
     for _ in range(10):

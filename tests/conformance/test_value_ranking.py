@@ -74,7 +74,7 @@ def test_random_key_types_match_python(seed, probe, folder):
             key=key(rng, rng.randint(0, 2)),
         )  # fmt: skip
         model = probe.load(text, folder)
-        if model().variables["x"].cardinality <= 90:
+        if model()._meta.variables["x"].cardinality <= 90:
             break
     assert probe.agree(probe.Probe(model()), most=25) >= 1
 

@@ -136,7 +136,7 @@ def test_cover_finds_the_bug_of_figure_8_in_the_raft_paper(tmp_path):
 
 
 def assert_same_safety_verdict(model, case):
-    names = [rule.name for rule in model.model_properties() if not rule.is_temporal]
+    names = [rule.name for rule in model._meta.model_properties() if not rule.is_temporal]
     if not names:
         pytest.skip("the model has no safety property")
     options = QUICK | {"properties": names, "max_states": MAX_STATES, "max_memory": MAX_MEMORY}

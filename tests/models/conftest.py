@@ -99,7 +99,7 @@ def searches():
 
     def at(name, parameters):
         # Instantiating each model for its `parameter_values` would slow down every collection.
-        declared = (SHIPPED | VARIANTS)[name].parameters()
+        declared = (SHIPPED | VARIANTS)[name]._meta.parameters()
         defaults = {key: parameter.default for key, parameter in declared.items()}
         values = {key: declared[key].check(value) if key in declared else value for key, value in parameters.items()}
         return by_key.setdefault((name, *(defaults | values).items()), Said(name, parameters))
@@ -140,9 +140,9 @@ def search(model, *, to_the_end=True):
     Unless `to_the_end` is set, stop after the first level with a violation.
     """
     level = model.initial_states()
-    properties = model.model_properties()
+    properties = model._meta.model_properties()
     steps = [prop for prop in properties if prop.kind == "step_invariant"]
-    constraints = model.constraints()
+    constraints = model._meta.constraints()
     seen = set(level)
     space = Space(generated=len(level), depth=1)
     for state in level:
@@ -151,7 +151,7 @@ def search(model, *, to_the_end=True):
         next_level = []
         space.depth += 1
         for old in level:
-            for step in model.transitions(old):
+            for step in model._interpreter.transitions(old):
                 if step.fault is not None:
                     assert step.fault.kind == "assert", step.fault
                     # The counterexample ends in the state before the failing step.
@@ -183,15 +183,15 @@ class Runs:
 
     def __init__(self, model):
         self.model = model
-        self.fair = {a.name: (a.fair, a.fair_per) for a in model.actions if a.kind != "init" and a.fair}
+        self.fair = {a.name: (a.fair, a.fair_per) for a in model._meta.actions if a.kind != "init" and a.fair}
         self.steps = {}
-        assert not model.constraints()
+        assert not model._meta.constraints()
         self.initial = model.initial_states()
         todo = list(self.initial)
         while todo:
             state = todo.pop()
             if state not in self.steps:
-                taken = list(model.transitions(state))
+                taken = list(model._interpreter.transitions(state))
                 assert not any(step.cut for step in taken)
                 self.steps[state] = [(self.group(step), step.state) for step in taken]
                 todo += [new for _, new in self.steps[state]]
@@ -270,7 +270,7 @@ def violated_by_runs():
 
     def names(model):
         runs = Runs(model)
-        return {prop.name for prop in model.model_properties() if prop.is_temporal and runs.violated(prop)}
+        return {prop.name for prop in model._meta.model_properties() if prop.is_temporal and runs.violated(prop)}
 
     return names
 

@@ -23,7 +23,7 @@ NAMES = re.compile(rf"(?<![\w-])(?:{'|'.join(sorted(map(re.escape, MODELS), key=
 
 def points(text, model):
     """Parse the parameter values in `text`, if the model declares them all. A range contributes both endpoints."""
-    declared = model.parameters()
+    declared = model._meta.parameters()
     matches = re.findall(ONE, text)
     if not all(name in declared for name, _, _ in matches):
         return []

@@ -24,7 +24,7 @@ def test_every_pinned_verdict_cites_a_source(pinned):
 def test_brute_force_matches_pinned_verdict(expected_of_plain_search, model_of, brute_force, violated_by_runs):
     expected = expected_of_plain_search
     model = model_of(expected["model"])(**expected["parameters"])
-    temporal = {prop.name for prop in model.model_properties() if prop.is_temporal}
+    temporal = {prop.name for prop in model._meta.model_properties() if prop.is_temporal}
     violated = expected["verdict"] == "violated"
     temporal_violation = violated and expected["property"] in temporal
     space = brute_force(model, to_the_end=not violated or temporal_violation)

@@ -55,7 +55,9 @@ def cases(rows, slow):
 
 def prove_for_any_size(name, fixed, prop):
     model = find_model(name)(**fixed)
-    free = [key for key, parameter in model.parameters().items() if parameter.choices is None and key not in fixed]
+    free = [
+        key for key, parameter in model._meta.parameters().items() if parameter.choices is None and key not in fixed
+    ]
     return quorate.prove(model, properties=[prop], unbounded=free), free
 
 
@@ -80,12 +82,12 @@ def test_broken_variant_gets_a_lasso_instead_of_a_proof(name, fixed, prop):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("name", sorted({name for name, _, _ in PROOFS if find_model(name).model_lemmas()}))
+@pytest.mark.parametrize("name", sorted({name for name, _, _ in PROOFS if find_model(name)._meta.model_lemmas()}))
 def test_lemmas_hold_for_every_choice_of_mode(name):
     """A receipt checks lemmas at other parameter values too, so they must not depend on the proved configuration."""
     model = find_model(name)
-    choices = {key: parameter.choices for key, parameter in model.parameters().items() if parameter.choices}
-    lemmas = [lemma.name for lemma in model.model_lemmas()]
+    choices = {key: parameter.choices for key, parameter in model._meta.parameters().items() if parameter.choices}
+    lemmas = [lemma.name for lemma in model._meta.model_lemmas()]
     for values in itertools.product(*choices.values()):
         result = quorate.check(model(**dict(zip(choices, values, strict=True))), properties=lemmas, max_states=20_000)
         assert not isinstance(result.verdict, Violated), values

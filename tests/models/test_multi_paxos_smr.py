@@ -193,7 +193,7 @@ def test_specification_allows_stale_read_with_three_ballots():
     """A commit notice carries no ballot, so a follower can commit a command that it accepted in an earlier ballot. The
     state space is too large to search, so the test replays steps that the specification allows."""
     model = MultiPaxosSMR(max_ballot=3)
-    linearizable = next(prop for prop in model.model_properties() if prop.name == "answers_linearizable")
+    linearizable = next(prop for prop in model._meta.model_properties() if prop.name == "answers_linearizable")
     [state] = model.initial_states()
     for name, replica, wanted in STALE:
         assert linearizable.predicate(model.at(state))

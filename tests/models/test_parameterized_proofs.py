@@ -41,16 +41,16 @@ SEEDS = [0, *(pytest.param(seed, marks=pytest.mark.full) for seed in (1, 2))]
 
 
 def numbers(model):
-    return [name for name, one in model.parameters().items() if one.choices is None]
+    return [name for name, one in model._meta.parameters().items() if one.choices is None]
 
 
 def proved(model, names, query_time=120):
     """Return the names of the given properties that are proved for all parameter values."""
-    by_name = {prop.name: prop for prop in model.model_properties()}
+    by_name = {prop.name: prop for prop in model._meta.model_properties()}
     outcome = prove_parameterized(
         ModelBuild(model()),
         [by_name[name] for name in names],
-        model.model_lemmas(),
+        model._meta.model_lemmas(),
         numbers(model),
         ProofOptions(query_time=query_time),
         Deadline(),
@@ -112,7 +112,9 @@ def test_z3_queries_and_their_cost_do_not_depend_on_query_order(name, taken):
     """Regression: a Raft proof failed intermittently. Names in a query depended on earlier queries, and so on machine
     load, and z3 diverged on some of them."""
     model, recordings = find_model(name)(), []
-    properties = [prop for prop in (*model.model_properties(), *model.model_lemmas()) if prop.kind == "invariant"]
+    properties = [
+        prop for prop in (*model._meta.model_properties(), *model._meta.model_lemmas()) if prop.kind == "invariant"
+    ]
     everything = tuple(range(len(properties)))
     for direction in (1, -1):
         solver = ParameterizedSolver(ModelBuild(model), properties, numbers(model))
@@ -128,9 +130,11 @@ def test_z3_queries_and_their_cost_do_not_depend_on_query_order(name, taken):
 def left_out():
     """Yield `(model, goal, lemma)` test parameters for each lemma of several models."""
     for name, goal in (("lock-server", "mutual_exclusion"), ("two-phase-commit", "consistent")):
-        yield from (pytest.param(name, goal, lemma.name, id=lemma.name) for lemma in find_model(name).model_lemmas())
+        yield from (
+            pytest.param(name, goal, lemma.name, id=lemma.name) for lemma in find_model(name)._meta.model_lemmas()
+        )
     for name, goal in (("raft-election", "election_safety"), ("paxos", "agreement")):
-        for lemma in find_model(name).model_lemmas():
+        for lemma in find_model(name)._meta.model_lemmas():
             yield pytest.param(name, goal, lemma.name, id=lemma.name, marks=pytest.mark.full)
 
 
@@ -158,7 +162,7 @@ def test_check_reports_a_cached_proof_as_parameterized(tmp_path):
 
 def test_unencodable_declaration_is_rejected_with_its_location():
     model = find_model("kafka")()
-    goals = [prop for prop in model.model_properties() if prop.kind in ("invariant", "step_invariant")]
+    goals = [prop for prop in model._meta.model_properties() if prop.kind in ("invariant", "step_invariant")]
     outcome = prove_parameterized(
         ModelBuild(model),
         goals,

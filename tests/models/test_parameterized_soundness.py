@@ -480,15 +480,15 @@ MODELS = [
 
 
 def claims(model, word):
-    return {prop.name for prop in model.model_properties() if prop.name.startswith(word)}
+    return {prop.name for prop in model._meta.model_properties() if prop.name.startswith(word)}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.__name__)
 def test_exactly_the_true_invariants_are_proved(model):
-    free = [name for name, one in model.parameters().items() if one.choices is None]
+    free = [name for name, one in model._meta.parameters().items() if one.choices is None]
     proof = prove_parameterized(
-        ModelBuild(model()), model.model_properties(), (), free, ProofOptions(query_time=1), Deadline()
+        ModelBuild(model()), model._meta.model_properties(), (), free, ProofOptions(query_time=1), Deadline()
     )
     assert {goal.name for goal in proof.goals} == claims(model, "true_")
 
@@ -503,7 +503,7 @@ def false_at(model):
             seen |= new.keys()
     return {
         prop.name
-        for prop in model.model_properties()
+        for prop in model._meta.model_properties()
         if not all(holds_natively(prop, model.at(state)) for state in seen)
     }
 
@@ -511,6 +511,6 @@ def false_at(model):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.__name__)
 def test_false_invariants_fail_at_a_small_size(model):
-    free = [name for name, one in model.parameters().items() if one.choices is None]
+    free = [name for name, one in model._meta.parameters().items() if one.choices is None]
     wrong = set().union(*(false_at(build.model) for build in small_instances(ModelBuild(model), free)))
     assert wrong == claims(model, "false_")

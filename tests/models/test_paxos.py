@@ -151,7 +151,7 @@ def named(case, *marks):
 @pytest.mark.parametrize("case", [*map(named, SECOND), *(named(case, pytest.mark.full) for case in LONG)])
 def test_paxos_matches_reference(case):
     *numbers, model = case
-    names = [name for name in ("acceptors", "values", "ballots", "q1", "q2") if name in model.parameters()]
+    names = [name for name in ("acceptors", "values", "ballots", "q1", "q2") if name in model._meta.parameters()]
     result = check(model(**dict(zip(names, numbers, strict=False))))
     trace = getattr(result.verdict, "trace", None)
     counts = (0, len(trace.steps)) if trace else (result.states.distinct, result.states.depth)

@@ -16,7 +16,7 @@ class Numbers:
 
     def __init__(self, model):
         self.majority = model.majority
-        self.proposers, self.acceptors = list(model.types["Proposer"]), list(model.types["Acceptor"])
+        self.proposers, self.acceptors = list(model._meta.types["Proposer"]), list(model._meta.types["Acceptor"])
         self.ballot = dict.fromkeys(self.proposers, 0)
         self.promised = dict.fromkeys(self.acceptors, 0)
         self.promises = {p: set() for p in self.proposers}

@@ -13,9 +13,9 @@ def first_steps(model):
     """Return one step for each action that is enabled within the first five states of one execution."""
     by_action, [state, *_] = {}, model.initial_states()
     # Message loss is not among the model's actions, so it is left out.
-    names = [action.name for action in model.actions]
+    names = [action.name for action in model._meta.actions]
     for _ in range(5):
-        steps = [step for step in model.transitions(state) if step.state is not None]
+        steps = [step for step in model._interpreter.transitions(state) if step.state is not None]
         by_action |= {step.action: step for step in steps if step.action in names}
         if not steps:
             break

@@ -13,7 +13,7 @@ from quorate.language.loading.finder import find_model
 
 def is_contradicted(spec):
     build = ModelBuild(find_model(spec)()).with_history()
-    properties = [prop for prop in build.model.model_properties() if prop._is_provable]
+    properties = [prop for prop in build.model._meta.model_properties() if prop._is_provable]
     free = free_parameters(find_model("raft")(), ())
     with StateSpaceCache(properties, lambda: False) as spaces:
         return (

@@ -57,7 +57,7 @@ def needed():
         if not unbounded:
             # Showing that a CTI is unreachable is slow in these state spaces.
             marks = [pytest.mark.full] if name in ("raft-tla", "paxos") else []
-            for lemma in find_model(name).model_lemmas():
+            for lemma in find_model(name)._meta.model_lemmas():
                 yield pytest.param(name, values, properties, lemma.name, id=f"{name}-{lemma.name}", marks=marks)
 
 
@@ -83,9 +83,9 @@ def shipped():
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("name", "model"), list(shipped()))
 def test_lemmas_hold_in_all_reachable_states(name, model):
-    lemma_model: type[Model] = type("Along", (model,), {"properties": list(model.model_lemmas())})
+    lemma_model: type[Model] = type("Along", (model,), {"properties": list(model._meta.model_lemmas())})
     values = {"paxos": {"ballots": 2}}.get(name, {})
     result = quorate.check(lemma_model(**values))
     assert result.verdict.name == "holds" or result.verdict.name == "holds within bounds"
-    assert len(result.properties) == len(model.model_lemmas()) > 0
+    assert len(result.properties) == len(model._meta.model_lemmas()) > 0
     assert result.states.distinct >= 80

@@ -26,7 +26,7 @@ def model_of(entry):
 
 @functools.cache
 def defaults_of(model):
-    return model().parameter_values
+    return model()._meta.parameter_values
 
 
 def base_of(model):
@@ -77,7 +77,9 @@ def test_every_variant_cites_a_source():
 def test_subclass_may_drop_the_step_invariant_that_the_lemmas_list():
     narrowed = raft_full.LoneVoterIgnoresJoint
     assert "leader_append_only" in [prop.name for prop in narrowed.lemmas]
-    assert "leader_append_only" not in [prop.name for prop in (*narrowed.model_lemmas(), *narrowed.model_properties())]
+    assert "leader_append_only" not in [
+        prop.name for prop in (*narrowed._meta.model_lemmas(), *narrowed._meta.model_properties())
+    ]
 
 
 # test_raft_full_proof.py runs the proofs, and the test of a copy runs every other check of the correct model.

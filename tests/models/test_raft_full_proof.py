@@ -52,7 +52,7 @@ def test_properties_are_proved_without_optional_features(membership, tmp_path, m
 
 def is_preserved(model, lemma, action):
     """Return True if z3 proves that the action preserves the lemma, given the lemmas that it uses."""
-    lemmas = {prop.name: prop for prop in model.model_lemmas()}
+    lemmas = {prop.name: prop for prop in model._meta.model_lemmas()}
     properties = [lemmas[name] for name in (lemma, *lemmas[lemma].used_names)]
     solver = ParameterizedSolver(ModelBuild(model).with_history(), properties, SIZES)
     number = [step.name for step in solver.system.actions].index(action)
@@ -76,7 +76,7 @@ def test_a_bug_breaks_the_lemma_that_rules_it_out(variant, membership, lemma, ac
 
 @pytest.mark.full
 def test_lemmas_hold_in_a_search():
-    names = [lemma.name for lemma in RaftFull.model_lemmas()]
+    names = [lemma.name for lemma in RaftFull._meta.model_lemmas()]
     model = RaftFull(servers=2, max_log=2, late=0, membership="joint", snapshots=True, reads=1)
     result = quorate.check(model, properties=names)
     assert result.verdict.name == "holds within bounds"

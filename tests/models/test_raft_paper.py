@@ -82,16 +82,18 @@ def test_the_rewritten_loops_take_the_released_steps():
     random = Random(1)
     changed = Counter()
     for _ in range(150):
-        values = {name: sample_value(kind, random) for name, kind in current.variables.items() if name != "network"}
+        values = {
+            name: sample_value(kind, random) for name, kind in current._meta.variables.items() if name != "network"
+        }
         if random.random() < 0.5:  # Otherwise few replies would reach a leader that can commit.
-            values["role"] = current.variables["role"].check(dict.fromkeys(current.Server, current.Role.LEADER))
-            values["current_term"] = current.variables["current_term"].check(dict.fromkeys(current.Server, 2))
+            values["role"] = current._meta.variables["role"].check(dict.fromkeys(current.Server, current.Role.LEADER))
+            values["current_term"] = current._meta.variables["current_term"].check(dict.fromkeys(current.Server, 2))
         kinds = [current.AppendEntries, current.AppendReply] * 8
-        values["network"] = current.variables["network"].check({sample_value(kind, random) for kind in kinds})
+        values["network"] = current._meta.variables["network"].check({sample_value(kind, random) for kind in kinds})
         state = current._interpreter.make_state(values)
         for action, variable in ("on_append_entries", "log"), ("on_append_reply", "commit_index"):
-            steps = [step.state for step in current.transitions(state, only=action)]
-            assert steps == [step.state for step in released.transitions(state, only=action)]
+            steps = [step.state for step in current._interpreter.transitions(state, only=action)]
+            assert steps == [step.state for step in released._interpreter.transitions(state, only=action)]
             changed[variable] += sum(after is not None and after[variable] != state[variable] for after in steps)
     assert min(changed.values()) >= 10
 
@@ -152,7 +154,7 @@ def test_an_optimization_of_a_handler_loses_no_claim(tmp_path):
 
 
 def test_every_released_lemma_is_still_listed():
-    assert {lemma.name for lemma in RELEASED_LEMMAS} <= {lemma.name for lemma in RaftPaper.model_lemmas()}
+    assert {lemma.name for lemma in RELEASED_LEMMAS} <= {lemma.name for lemma in RaftPaper._meta.model_lemmas()}
 
 
 @pytest.mark.full

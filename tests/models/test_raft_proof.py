@@ -27,9 +27,9 @@ VARIANTS = [model for model in BROKEN if model.expected.property in FIGURE_3]
 
 def prove_for_any(model, name):
     # The entries of `lemmas` carry the properties' `uses`.
-    goal = {prop.name: prop for prop in (*model.model_properties(), *model.lemmas)}[name]
+    goal = {prop.name: prop for prop in (*model._meta.model_properties(), *model.lemmas)}[name]
     return prove_parameterized(
-        ModelBuild(model()).with_history(), [goal], model.model_lemmas(), SIZES, ProofOptions(), Deadline()
+        ModelBuild(model()).with_history(), [goal], model._meta.model_lemmas(), SIZES, ProofOptions(), Deadline()
     )
 
 
@@ -65,7 +65,7 @@ def test_violated_property_of_a_variant_is_not_proved(model):
     ],
 )
 def test_lemmas_hold_in_a_search(parameters):
-    names = [lemma.name for lemma in Raft.model_lemmas()]
+    names = [lemma.name for lemma in Raft._meta.model_lemmas()]
     result = quorate.check(Raft(**parameters), properties=names)
     assert result.verdict.name == "holds within bounds"
     assert {prop.name for prop in result.properties} >= set(names)
@@ -90,7 +90,7 @@ def test_history_does_not_invalidate_a_stored_search():
 def test_bug_breaks_a_proof_step_that_raft_passes(variant, lemma, action):
     statuses = []
     for model in (Raft, variant):
-        by_name = {prop.name: prop for prop in model.model_lemmas()}
+        by_name = {prop.name: prop for prop in model._meta.model_lemmas()}
         needed = [by_name[name] for name in (lemma, *by_name[lemma].used_names)]
         solver = ParameterizedSolver(ModelBuild(model()).with_history(), needed, SIZES)
         step = [item.name for item in solver.system.actions].index(action)

@@ -48,5 +48,5 @@ def test_double_vote_violates_election_safety(brute_force):
 @pytest.mark.slow
 def test_two_servers_elect_replicate_and_commit(brute_force):
     space = brute_force(RaftTla(servers=2, values=2))
-    assert space.reached == {prop.name for prop in RaftTla.model_properties() if prop.kind == "reachable"}
+    assert space.reached == {prop.name for prop in RaftTla._meta.model_properties() if prop.kind == "reachable"}
     assert not space.violated

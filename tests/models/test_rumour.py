@@ -17,13 +17,13 @@ def left_out(model, order=None):
     unless `order` is max or min, which selects the caller that maximizes or minimizes the result. Self-loops are
     dropped and the remaining probabilities renormalized.
     """
-    coin = model.parameter_values["stopping"] == "coin"
-    heads = Fraction(1, model.parameter_values["k"]) if coin else Fraction(1)
+    coin = model._meta.parameter_values["stopping"] == "coin"
+    heads = Fraction(1, model._meta.parameter_values["k"]) if coin else Fraction(1)
 
     @cache
     def probability(state):
         calls = defaultdict(list)
-        for step in model.transitions(state):
+        for step in model._interpreter.transitions(state):
             toss = heads if step.arguments["heads"] else 1 - heads
             if toss and step.state != state:
                 calls[str(step.arguments["i"]) if order else "anyone"].append((toss, step.state))

@@ -77,12 +77,12 @@ def test_pinned_counts_match_reference(pinned):
     entries = [entry for entry in pinned if entry["model"] == "scuttlebutt"]
     assert entries
     for entry in entries:
-        assert count_states(**Scuttlebutt(**entry["parameters"]).parameter_values) == entry["distinct"]
+        assert count_states(**Scuttlebutt(**entry["parameters"])._meta.parameter_values) == entry["distinct"]
 
 
 @pytest.mark.full
 @pytest.mark.parametrize("model", [Scuttlebutt, EventualDelivery])
 def test_no_gap_is_proved_for_any_size(model):
-    result = quorate.prove(model, properties=["no_gap"], unbounded=list(model().parameters()))
+    result = quorate.prove(model, properties=["no_gap"], unbounded=list(model()._meta.parameters()))
     assert result.properties["no_gap"].proof.scope.is_any_size
     assert result.verdict.name == "proved"

@@ -13,7 +13,7 @@ from quorate_models.raft import Figure2, Raft
 def parameters_of(entry):
     """Return the numeric parameters of an entry, with the defaults of its model."""
     given = {name: value for name, value in entry["parameters"].items() if isinstance(value, int)}
-    values = find_model(entry["model"])(**given).parameter_values
+    values = find_model(entry["model"])(**given)._meta.parameter_values
     return {name: value for name, value in values.items() if isinstance(value, int)}
 
 

@@ -95,7 +95,7 @@ COMMAND = re.compile(r"^    quorate check (\S+)((?: -p \w+=[\w-]+)*) +# (holds|v
 @pytest.mark.slow
 def test_verdicts_on_theory_page_match_pinned_verdicts(repository, pinned, model_of, variant_names):
     def at(name, parameters):
-        return name, tuple(model_of(name)(**parameters).parameter_values.items())
+        return name, tuple(model_of(name)(**parameters)._meta.parameter_values.items())
 
     verdicts = {at(entry["model"], entry["parameters"]): entry["verdict"] for entry in pinned}
     for name in variant_names:
@@ -105,7 +105,7 @@ def test_verdicts_on_theory_page_match_pinned_verdicts(repository, pinned, model
     # Parameter sweeps are excluded, because they have several verdicts.
     assert len(commands) == len(re.findall(r"^    quorate check (?!.*\.\.)", page, re.MULTILINE)) > 20
     for name, options, verdict in commands:
-        declared = model_of(name).parameters()
+        declared = model_of(name)._meta.parameters()
         values = dict(item.split("=") for item in options.split() if item != "-p")
         pinned_verdict = verdicts.get(at(name, {key: declared[key].parse(value) for key, value in values.items()}))
         assert (name, options, pinned_verdict) == (name, options, verdict)

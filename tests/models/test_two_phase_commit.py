@@ -12,5 +12,5 @@ def test_both_outcomes_are_reached(brute_force):
 def test_state_of_nine_participants_fits_in_one_word():
     """Two bits per resource manager, two for the coordinator, one per participant known prepared, one per message."""
     model = TwoPhaseCommit(resource_managers=9)
-    bits = sum((kind.cardinality - 1).bit_length() for kind in model.variables.values())
+    bits = sum((kind.cardinality - 1).bit_length() for kind in model._meta.variables.values())
     assert bits == 2 * 9 + 2 + 9 + 11

@@ -19,15 +19,15 @@ def votes_and_promises(voting, state):
         "votes": {"#map": [[str(a), {"#set": votes[str(a)]}] for a in state.promised]},
         "promised": state.to_data()["promised"],
     }
-    return voting.state_from_data(data)
+    return voting._interpreter.state_from_data(data)
 
 
 def chosen_values(model):
     """Return the refinement mapping from Voting to Consensus (`chosen` in Lamport's module Voting)."""
 
     def stands_for(consensus, state):
-        chosen = [str(v) for v in model.types["Value"] if model.at(state).chosen(v)]
-        return consensus.state_from_data({"chosen_values": {"#set": chosen}})
+        chosen = [str(v) for v in model._meta.types["Value"] if model.at(state).chosen(v)]
+        return consensus._interpreter.state_from_data({"chosen_values": {"#set": chosen}})
 
     return stands_for
 
@@ -43,8 +43,8 @@ def strangers(model, abstract, stands_for):
         for old in level:
             mapped = stands_for(abstract, old)
             if mapped not in steps:
-                steps[mapped] = {step.state for step in abstract.transitions(mapped)}
-            for step in model.transitions(old):
+                steps[mapped] = {step.state for step in abstract._interpreter.transitions(mapped)}
+            for step in model._interpreter.transitions(old):
                 new = stands_for(abstract, step.state)
                 non_stuttering += new != mapped
                 if new != mapped and new not in steps[mapped]:

@@ -18,7 +18,7 @@ def broken():
         if name == "kafka":
             continue
         for variant in find_variants(model):
-            kinds = {prop.name: prop.kind for prop in variant.model_properties()}
+            kinds = {prop.name: prop.kind for prop in variant._meta.model_properties()}
             if kinds.get(variant.expected.property) == "invariant":
                 yield pytest.param(variant, id=f"{name}:{variant.__name__}")
                 break

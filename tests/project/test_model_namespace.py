@@ -82,8 +82,8 @@ COMMANDS = [
 ]
 
 
-def test_names_include_the_interpreter_and_the_declarations():
-    assert {"successors", "choices", "at", "actions", "types", "variables", "lookup"} <= set(NAMES)
+def test_names_include_the_api_for_scripts():
+    assert {"initial_states", "successors", "at"} <= set(NAMES)
 
 
 @pytest.mark.slow

@@ -3,8 +3,7 @@
     PYTHON tests/released/shipped_searches.py tests/released/RELEASE
 
 `PYTHON` must import the release to record. The script begins a search of every shipped model and variant, and of some
-with faults, and packs the folders into `searches.tar.xz`. It uses only the public API, so it runs with any release.
-Record only new releases.
+with faults, and packs the folders into `searches.tar.xz`. Record only new releases.
 """
 
 import importlib
@@ -68,7 +67,7 @@ def load_model(search):
 def store(search, folder):
     """Store the first two levels of a search. A disk search cannot check temporal properties."""
     model = load_model(search)
-    names = [prop.name for prop in model.model_properties() if not prop.is_temporal]
+    names = [prop.name for prop in model._meta.model_properties() if not prop.is_temporal]
     quorate.check(model, properties=names, deadlock=not names, symmetry=False, max_depth=2, threads=1, store=folder)
 
 

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.never_sampled
 
 PROJECT = Path(__file__).parent / "78f4786d/project"
 SEARCH = ("check", "lock.py", "--no-z3", "--threads", 1, "--store", "levels", "--resume")
-LOCKS = Correction("locks", "1.0.0", "the release of locks", lambda model: "holds" in model.variables, True)
+LOCKS = Correction("locks", "1.0.0", "the release of locks", lambda model: "holds" in model._meta.variables, True)
 
 
 @pytest.fixture(autouse=True)

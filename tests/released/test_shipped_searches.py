@@ -90,7 +90,7 @@ def prepare():
     @functools.cache
     def compile_search(search, names, deadlock):
         model = RECORDER["load_model"](search)
-        chosen = tuple(prop for prop in model.model_properties() if prop.name in names)
+        chosen = tuple(prop for prop in model._meta.model_properties() if prop.name in names)
         chosen = with_lock_cycle_check(model, chosen, deadlock=deadlock)
         system = compile_model(model, chosen)
         options = {"deadlock": deadlock, "keep_going": False, "symmetry": False}

@@ -66,7 +66,7 @@ def test_only_semantic_model_edits_invalidate_a_stored_search(stored, edit, tmp_
     model = find_model(str(tmp_path / "post_office.py"))()
     system = compile_model(model)
     folder = shutil.copytree(stored, tmp_path / "levels")
-    make_key = partial(compute_resume_key, model, system, model.model_properties(), OPTIONS)
+    make_key = partial(compute_resume_key, model, system, model._meta.model_properties(), OPTIONS)
     open_search = partial(
         SearchDirectory, folder, make_key, CheckpointCodec(system, plan_coverage(system)), resume=True
     )

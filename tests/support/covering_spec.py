@@ -23,14 +23,14 @@ def failures(model, state, step=None):
     if step and step.fault:
         return {"fault"}
     kind, states = ("step_invariant", (state, step.state)) if step else ("invariant", (state,))
-    rules = [rule for rule in model.model_properties() if rule.kind == kind]
+    rules = [rule for rule in model._meta.model_properties() if rule.kind == kind]
     return {rule.name for rule in rules if not rule.predicate(*map(model.at, states))}
 
 
 def is_pruned(model, step):
     """Return whether a `within` or a constraint drops a step's successor."""
     return step.cut or (
-        step.state is not None and not all(rule.predicate(model.at(step.state)) for rule in model.constraints())
+        step.state is not None and not all(rule.predicate(model.at(step.state)) for rule in model._meta.constraints())
     )
 
 
@@ -112,7 +112,7 @@ class CoveringSpec:
     def has_effect(self, stored, message, requests=frozenset()):
         """Return whether a message, delivered alone, fails, is pruned, changes the state or has a live reply."""
         for state in self.members(stored._replace(messages={message})):
-            for step in self.model.transitions(state):
+            for step in self.model._interpreter.transitions(state):
                 if message[1] not in step.arguments.values():
                     continue
                 if is_pruned(self.model, step) or failures(self.model, state, step):
@@ -130,7 +130,7 @@ class CoveringSpec:
         outcomes = defaultdict(set)
         for state in self.members(stored):
             self.failed |= failures(self.model, state)
-            for step in self.model.transitions(state):
+            for step in self.model._interpreter.transitions(state):
                 if not is_pruned(self.model, step):
                     self.failed |= failures(self.model, state, step)
                     if not step.fault:

@@ -64,7 +64,7 @@ def test_step_counts_per_action_match_python(is_symmetric, monkeypatch):
     seen, steps = set(model.initial_states()), []
     todo = list(seen)
     for state in todo:
-        for step in model.transitions(state):
+        for step in model._interpreter.transitions(state):
             steps.append(step.action)
             if step.state not in seen:
                 seen.add(step.state)

@@ -166,8 +166,10 @@ def llvm_lines(model):
     emit_visited_set(modules[1], layout.words)
     emit_page_codec(modules[2], layout.words)
     emit_sorted_array_ops(modules[3], layout.words)
-    if "Server" in model.types:
-        emit_canonicalizer(modules[4], system.variables, (model.types["Server"],), tagged=False, bags_break_ties=True)
+    if "Server" in model._meta.types:
+        emit_canonicalizer(
+            modules[4], system.variables, (model._meta.types["Server"],), tagged=False, bags_break_ties=True
+        )
     return sum(str(module).count("\n") for module in modules)
 
 
@@ -256,7 +258,7 @@ def test_memory_limit_holds_within_a_block():
 def test_canonicalization_can_be_cancelled(cache):
     model = Links()
     system = compile_model(model)
-    canonicalizer = Canonicalizer(system.variables, (model.types["Server"],), cache)
+    canonicalizer = Canonicalizer(system.variables, (model._meta.types["Server"],), cache)
 
     def cancel():
         raise KeyboardInterrupt

@@ -93,7 +93,7 @@ def digest(tmp_path_factory):
         path = folder / f"crossing_{next(numbers)}.py"
         path.write_text(text)
         model = find_model(f"{path}:Crossing")()
-        go = next(action for action in model.actions if action.name == "go")
+        go = next(action for action in model._meta.actions if action.name == "go")
         return Fingerprinter(model).fingerprint(go.body, types=tuple(Fingerprinter(model).argument_types(go)))
 
     return make

@@ -95,7 +95,7 @@ def test_all_engines_handle_the_maximum_nesting_depth(kind, written):
     model = deepest(DEEP[kind], written)
     result = quorate.check(model, audit=True, z3_time=5)
     assert result.states.distinct >= 4
-    prop = model.model_properties()[0]
+    prop = model._meta.model_properties()[0]
     assert quorate.explain_property(prop, model.at(model.initial_states()[0])) is not None
     assert quorate.prove(model, max_time=5).properties
 

@@ -86,7 +86,7 @@ def test_optional_type_hint_syntax_is_equivalent_to_option(tmp_path, kind):
         path = tmp_path / f"optional{number}.py"
         declaration = f"x = Var({text}, init=None); m = Map(Worker, {text}, init=None); R = Record(f={text})"
         path.write_text(TOP + model(declaration, f"@action(a={text})", "self, a"))
-        types.append({name: one.describe() for name, one in find_model(str(path))().types.items()})
+        types.append({name: one.describe() for name, one in find_model(str(path))()._meta.types.items()})
     assert types[0] == types[1]
     assert types[0]["x"].startswith("Option(")
 

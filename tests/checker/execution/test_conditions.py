@@ -42,9 +42,9 @@ class InStepInvariant(Counter):
 
 def test_an_error_names_the_condition_and_survives_pickling():
     model = InInvariant()
-    assert condition_holds(InInvariant.ratio, model.at(model.state_from_data({"n": 1}))) is True
+    assert condition_holds(InInvariant.ratio, model.at(model._interpreter.state_from_data({"n": 1}))) is True
     with pytest.raises(ConditionError) as raised:
-        condition_holds(InInvariant.ratio, model.at(model.state_from_data({"n": 2})))
+        condition_holds(InInvariant.ratio, model.at(model._interpreter.state_from_data({"n": 2})))
     assert (raised.value.fault.kind, raised.value.fault.action) == ("division", "ratio")
     assert pickle.loads(pickle.dumps(raised.value)).message == raised.value.message
 

@@ -172,6 +172,6 @@ def test_unpicklable_object_in_action_is_a_usage_error_not_a_model_error():
             require(not lock.locked())
 
     model = Locked()
-    error = in_child(lambda: len(list(model.transitions(model.initial_states()[0]))))
+    error = in_child(lambda: len(list(model._interpreter.transitions(model.initial_states()[0]))))
     with pytest.raises(UsageError, match=r"cannot send the model to a child process: .* type lock"):
         raise error

@@ -54,7 +54,7 @@ def largest_size(tmp_path):
         (tmp_path / "wire.py").write_text(future + HEADER + WIRE)
         (tmp_path / "m.py").write_text(future + HEADER + text)
         model = find_model(f"{tmp_path / 'm.py'}:M")()
-        return model.variables["request"].of.fields["size"].hi
+        return model._meta.variables["request"].of.fields["size"].hi
 
     return load
 

@@ -129,7 +129,7 @@ def test_crash_count_reaches_but_never_exceeds_the_budget(budget):
 
 def test_fault_budgets_are_model_parameters():
     model = with_faults(Talk, crash=2, loss=1)
-    assert model().parameter_values == {"crashes": 2, "losses": 1}
+    assert model()._meta.parameter_values == {"crashes": 2, "losses": 1}
     assert len(states_of(model(crashes=0, losses=0))) == len(states_of(Talk()))
 
 
@@ -340,7 +340,7 @@ def test_crash_with_a_nodeless_process_requires_an_explicit_node_type():
     with pytest.raises(UsageError) as refused:
         with_faults(Shipping, crash=1)()
     assert "@process(w=Worker)" in refused.value.hint
-    assert with_faults(Shipping, crash={"Order": 1})().actions
+    assert with_faults(Shipping, crash={"Order": 1})()._meta.actions
 
 
 class Locks(Model):

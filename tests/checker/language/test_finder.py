@@ -54,7 +54,7 @@ def write(tmp_path, monkeypatch):
 
 
 def top(model):
-    return model().types["x"].cardinality - 1
+    return model()._meta.types["x"].cardinality - 1
 
 
 def test_shipped_names_match_shipped_models():

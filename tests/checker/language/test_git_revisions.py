@@ -36,7 +36,7 @@ def edited(tmp_path, monkeypatch):
 )
 def test_links_lead_to_the_committed_file(edited, path):
     model = open_model(f"HEAD:{path.format(edited)}")
-    assert model().variables["n"].hi == 1
+    assert model()._meta.variables["n"].hi == 1
 
 
 def test_a_file_outside_the_repository_is_refused(edited):

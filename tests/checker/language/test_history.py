@@ -127,7 +127,7 @@ def test_a_search_omits_history():
     result = check(Logged)
     result.assert_holds()
     assert result.states == check(Tank).states
-    assert list(Logged().variables) == ["level"]
+    assert list(Logged()._meta.variables) == ["level"]
     assert lint_model(Logged) == ()
 
 
@@ -315,7 +315,7 @@ def test_history_in_a_process_survives_crashes():
     steps = edges(model, ["started"])
     assert any(step == "crash" and any(before.values()) for before, step, _ in steps)
     assert all(before == after for before, step, after in steps if step == "crash")
-    assert "started" not in pickle.loads(pickle.dumps(Workers())).variables
+    assert "started" not in pickle.loads(pickle.dumps(Workers()))._meta.variables
 
 
 class ExclusiveWorkers(Workers):
@@ -361,7 +361,7 @@ def test_prove_sees_history():
         lemmas = [below_peak]
 
     assert isinstance(prove(Bounded, workers=1).verdict, Proved)
-    assert "peak" in with_history(Bounded()).variables
+    assert "peak" in with_history(Bounded())._meta.variables
 
     class Idle(Model):
         n = Int(0, 1, init=0)

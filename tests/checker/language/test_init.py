@@ -86,5 +86,5 @@ def test_sampled_initial_states_use_only_the_listed_constants():
         def start(self, x):
             self.x = x
 
-    steps = itertools.islice(Odd().initial_transitions(random.Random(0)), 50)
+    steps = itertools.islice(Odd()._interpreter.initial_transitions(random.Random(0)), 50)
     assert {step.state.x for step in steps} == {1, 5, 9}

@@ -16,7 +16,7 @@ def run(model, *actions):
     """Take the first step of each action in turn, and return the last transition, or None if it is disabled."""
     [state] = model.initial_states()
     for name in actions:
-        step = next(model.transitions(state, only=name), None)
+        step = next(model._interpreter.transitions(state, only=name), None)
         state = step and step.state
     return step
 
@@ -122,7 +122,7 @@ def test_a_handwritten_tick_is_refused_if_a_crash_leaves_a_timer_running(options
     with pytest.raises(LoadError) as refused:
         with_faults(model, crash=1)
     assert [item.code for item in refused.value.diagnostics] == ["Q019"]
-    assert with_faults(model, partition=1)().actions
+    assert with_faults(model, partition=1)()._meta.actions
 
 
 def test_a_handwritten_tick_fails_if_another_node_sets_a_paused_timer():

@@ -100,10 +100,10 @@ def test_subclass_can_override_process_fairness_and_steps():
     class Again(Other):
         live = Letters.live
 
-    assert {action.name for action in Again().actions} == {"write", "read_one"}
-    steps = {action.name: action.fair for action in Other().actions}
+    assert {action.name for action in Again()._meta.actions} == {"write", "read_one"}
+    steps = {action.name: action.fair for action in Other()._meta.actions}
     assert steps == {"sleep": "weak"}
-    assert {action.name for action in Letters().actions} == {"write", "read_one"}
+    assert {action.name for action in Letters()._meta.actions} == {"write", "read_one"}
 
 
 @pytest.mark.parametrize(("asked", "strength"), [("somebody", "weak"), ("everybody", "strong")])
@@ -174,7 +174,7 @@ class Edited(Model):
     module = importlib.import_module("edited_process")
     file.write_text(text.format(place="take_a_break"))
     module = importlib.reload(module)
-    assert [action.name for action in module.Edited().actions] == ["begin", "take_a_break"]
+    assert [action.name for action in module.Edited()._meta.actions] == ["begin", "take_a_break"]
 
 
 def test_process_can_receive_a_union_of_message_types():

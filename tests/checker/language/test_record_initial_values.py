@@ -22,7 +22,7 @@ class Shop(Model):
 def test_initial_record_uses_bound_parameter_values():
     model = Shop(most=5)
     (state,) = model.initial_states()
-    item = model.types["Item"]
+    item = model._meta.types["Item"]
     assert state.one == item(size=5, next=None)
     assert state.nested.top == item(size=0, next=4)
     assert list(state.each.values()) == [item(size=1, next=1)] * 2
@@ -31,7 +31,7 @@ def test_initial_record_uses_bound_parameter_values():
 
 
 def test_initial_value_out_of_range_for_the_parameters_is_reported():
-    assert Shop(most=1).unfit_initial_values().keys() == {"queue"}
+    assert Shop(most=1)._interpreter.unfit_initial_values().keys() == {"queue"}
 
 
 def test_record_with_missing_field_raises_type_error():

@@ -33,10 +33,10 @@ def test_variable_that_shadows_a_setting_or_private_attribute_is_rejected(name):
 def test_invalid_properties_params_and_initial_values_are_rejected():
     listed = type("Listed", (Reading,), {"properties": [{1}]})
     with pytest.raises(LoadError, match="not a property"):
-        listed().model_properties()
+        listed()._meta.model_properties()
     alone = type("Alone", (Reading,), {"properties": "agreement"})
     with pytest.raises(LoadError, match="not a property"):
-        alone().model_properties()
+        alone()._meta.model_properties()
     nameless = type("Nameless", (Reading,), {"read": Int(0, Param(3), init=0)})
     with pytest.raises(LoadError):
         nameless()
@@ -57,7 +57,7 @@ def test_declaration_that_model_would_hide_in_a_mixin_is_rejected():
     mixin = type("Ring", (), {"successors": Int(0, 1, init=0)})
     with pytest.raises(LoadError, match="hides the declaration of successors"):
         type("Late", (Reading, mixin), {})
-    assert "successors" in type("Early", (mixin, Reading), {})().variables
+    assert "successors" in type("Early", (mixin, Reading), {})()._meta.variables
 
 
 @pytest.mark.parametrize("name", ["__init__", "__getattribute__", "__setattr__"])

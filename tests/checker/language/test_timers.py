@@ -87,7 +87,7 @@ def test_tick_action_is_kept_under_fault_injection():
     class Durable(Alarms):
         kept = Map(Alarms.N, Timer(2), init=1, durable=True)
 
-    assert "tick" in {action.name for action in with_faults(Durable, crash=1)().actions}
+    assert "tick" in {action.name for action in with_faults(Durable, crash=1)()._meta.actions}
 
 
 @pytest.mark.parametrize("kind", [Set(Timer(2), init=set()), Option(Map(Node(2), Timer(1)), init=None)])

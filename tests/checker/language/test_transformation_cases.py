@@ -77,7 +77,7 @@ def test_a_crash_resets_to_the_initial_values_at_the_given_parameters():
     model = with_faults(Initial, crash=1)(n=3, flag=True, order=Order.FIFO, N=3)
     [start] = model.initial_states()
     for step in model.successors(start):
-        assert {name for name in model.variables if step.state[name] != start[name]} == {"crashed", "down"}
+        assert {name for name in model._meta.variables if step.state[name] != start[name]} == {"crashed", "down"}
     # The initial state, three states with one node down, and the state after the restart.
     assert check(model).states.distinct == 5
 
@@ -137,7 +137,7 @@ def talk(default, nodes=2, capacity=2, duplicates=False):
 @pytest.mark.parametrize(("order", "fault"), [(Order.ANY, "duplicate_word"), (Order.FIFO, "repeat_hear")])
 def test_network_faults_follow_a_parameterized_delivery_order(default, order, fault):
     model = with_faults(talk(default), duplication=1, loss=1)(order=order)
-    assert [action.name for action in model.actions] == ["say", "hear", fault, "lose_word"]
+    assert [action.name for action in model._meta.actions] == ["say", "hear", fault, "lose_word"]
     # In a terminal state, every sent or duplicated message has been delivered or lost.
     ends = {(s.heard, s.duplicated, s.lost) for s in reachable(model) if not model.successors(s)}
     assert ends == {(1, 0, 0), (0, 0, 1), (2, 1, 0), (1, 1, 1)}
@@ -146,7 +146,7 @@ def test_network_faults_follow_a_parameterized_delivery_order(default, order, fa
 @pytest.mark.parametrize("default", Order)
 def test_loss_is_rejected_only_when_parameters_make_the_network_a_set(default):
     faulty = with_faults(talk(default, duplicates=True), loss=1)
-    assert "lose_word" in {action.name for action in faulty(order=Order.FIFO).actions}
+    assert "lose_word" in {action.name for action in faulty(order=Order.FIFO)._meta.actions}
     with pytest.raises(UsageError, match="keeps every message"):
         faulty(order=Order.ANY)
 

@@ -50,7 +50,7 @@ class Everything(Model):
         self.number = 1
 
 
-VARIABLES = Everything().variables
+VARIABLES = Everything()._meta.variables
 
 
 def spellings(kind, value):

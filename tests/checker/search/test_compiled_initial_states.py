@@ -12,7 +12,9 @@ from quorate.search.initial_states import MIN_CHOICES_TO_COMPILE
 from quorate.search.limits import Limits
 from quorate.search.options import SearchOptions
 
-SHIPPED = [name for name in installed_model_names() if any(one.kind == "init" for one in find_model(name)().actions)]
+SHIPPED = [
+    name for name in installed_model_names() if any(one.kind == "init" for one in find_model(name)()._meta.actions)
+]
 
 
 class Ring(Model):
@@ -81,7 +83,7 @@ def made(model, folder):
     """Return the compiled result, the packed initial states from Python, and the number of choices Python pruned."""
     kernel = ModelBuild(model, folder).cached(kernel_for_build, ())
     compiled = compile_initial_states(model, kernel)
-    transitions = list(model.initial_transitions())
+    transitions = list(model._interpreter.initial_transitions())
     states = [transition.state for transition in transitions if transition.state is not None]
     native = list(dict.fromkeys(map(kernel.codec.encode, states)))
     return compiled, native, sum(transition.cut for transition in transitions)

@@ -148,14 +148,14 @@ class Watched(Small):
 
 def what_runs_show(model, pattern):
     """Map each property name to whether a matching execution violates it (or, for `reachable`, witnesses it)."""
-    decided = dict.fromkeys((prop.name for prop in model.model_properties()), False)
+    decided = dict.fromkeys((prop.name for prop in model._meta.model_properties()), False)
     successors = functools.cache(model.successors)
     todo = [([state], "") for state in model.initial_states()]
     while todo:
         states, run = todo.pop()
         if pattern.fullmatch(run):
             views = [model.at(state) for state in states]
-            for prop in model.model_properties():
+            for prop in model._meta.model_properties():
                 steps = itertools.pairwise(views) if prop.kind == "step_invariant" else ((v,) for v in views)
                 decided[prop.name] |= any(bool(prop(*step)) == (prop.kind == "reachable") for step in steps)
         for step in successors(states[-1]):
@@ -253,7 +253,7 @@ def test_check_and_simulate_follow_the_scenario(along, code, steps):
         ]
         assert re.fullmatch(steps, "".join(f"{label} " for label in taken))
         assert len(taken) == 5
-        assert set(result.trace.steps[0].state) == set(Queue().variables)
+        assert set(result.trace.steps[0].state) == set(Queue()._meta.variables)
     simulation = quorate.simulate(Queue, along=along, seed=1, walks=3_000)
     assert simulation.exit_code == (code if steps else Exit.INCONCLUSIVE)
     assert ("was not reached" in getattr(simulation.verdict, "reason", "")) == (code == Exit.VACUOUS)

@@ -222,7 +222,7 @@ def test_z3_symmetry_check_stops_on_timeout_or_interrupt(what, monkeypatch, tmp_
 def test_smt_encoding_aborts_when_the_deadline_has_passed(tmp_path):
     build = ModelBuild(find_model("paxos")(), tmp_path)
     with pytest.raises(DeadlineExceeded), Deadline(0.0).activate():
-        ModelEncoding(build, build.model.model_properties())
+        ModelEncoding(build, build.model._meta.model_properties())
 
 
 @pytest.mark.slow

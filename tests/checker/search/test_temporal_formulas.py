@@ -241,7 +241,7 @@ def test_properties_sharing_a_predicate_keep_their_attribute_names():
         rises = leads_to(low, high)
         again = always_eventually(low)
 
-    assert [prop.name for prop in Turns().model_properties()] == ["rises", "again"]
+    assert [prop.name for prop in Turns()._meta.model_properties()] == ["rises", "again"]
 
 
 class Lamp(Model):

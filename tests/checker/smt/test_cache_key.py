@@ -31,10 +31,10 @@ class Queue(Model):
 def kept(folder):
     """Populate the symmetry and proof caches in `folder`, and return the names of the cache files."""
     build = ModelBuild(Queue(), folder)
-    system = build.system(build.model.model_properties())
-    part, node = system.actions[0], build.model.types["N"]
+    system = build.system(build.model._meta.model_properties())
+    part, node = system.actions[0], build.model._meta.types["N"]
     recheck_asymmetries(system, folder, {node: {part: SymmetryBreak(part.name, "N", "ends early")}}, Deadline())
-    ProofCache(build, Queue.model_properties()).add({})
+    ProofCache(build, Queue._meta.model_properties()).add({})
     names = {entry.name for entry in folder.glob("*.*")}
     assert len({name.partition(".")[2] for name in names}) == 2
     return names

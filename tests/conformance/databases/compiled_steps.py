@@ -7,5 +7,5 @@ def assume_compiled(model):
     The interpreter otherwise lowers each action to find out whether it compiles. For the steps of a few transactions,
     that takes most of a test's time.
     """
-    model._object_findings.on_objects.update((action.name, False) for action in model.actions)
+    model._object_findings.on_objects.update((action.name, False) for action in model._meta.actions)
     return model

@@ -70,10 +70,10 @@ class ModelRunner:
         prefix = f"p{client}_" if place == "idle" else place.removesuffix("_waits")
         methods = tuple(f"p{other}_" for other in self.clients)
         transitions = []
-        for action in self.model.actions:
+        for action in self.model._meta.actions:
             if action.kind == "init" or (action.name.startswith(methods) and not action.name.startswith(prefix)):
                 continue
-            for arguments, before in self.model.choices(action, state):
+            for arguments, before in self.model._interpreter.choices(action, state):
                 if arguments.get("w") == client and (
                     step := self.model._interpreter.run_action(action, arguments, before)
                 ):
@@ -121,7 +121,7 @@ class ModelRunner:
         tables = (
             tuple(
                 (key, *(getattr(row, column) for column in columns))
-                for key, row in (state[name].items() if name in self.model.variables else ())
+                for key, row in (state[name].items() if name in self.model._meta.variables else ())
                 if row is not None
             )
             for name, columns in COLUMNS.items()

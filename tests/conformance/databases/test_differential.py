@@ -102,8 +102,8 @@ def test_comparison_detects_a_server_that_differs(driver, database, monkeypatch)
 def test_every_step_of_a_random_program_compiles(database):
     """The comparison assumes this, and so runs each step as compiled code does."""
     model = ModelRunner(generate(database, 0, features_of(database))).model
-    assert model.actions
-    assert [action.name for action in model.actions if not can_compile(model, action)] == []
+    assert model._meta.actions
+    assert [action.name for action in model._meta.actions if not can_compile(model, action)] == []
 
 
 @pytest.mark.slow

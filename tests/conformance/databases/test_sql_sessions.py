@@ -92,7 +92,7 @@ def walk(model, draw, length):
 
 def rows(model, state, name):
     """Return the rows of a table as tuples of SQL literals."""
-    columns = model.variables[name].value_type.of.fields
+    columns = model._meta.variables[name].value_type.of.fields
     found = [
         (key, *(getattr(row, column) for column in columns)) for key, row in state[name].items() if row is not None
     ]

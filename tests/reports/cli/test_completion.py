@@ -73,9 +73,11 @@ def test_statically_parsed_names_match_loaded_model():
     assert len(models) > 30
     for name, model in models:
         read = read_declared_names(name)
-        assert set(read.parameters) == model.parameters().keys(), name
+        assert set(read.parameters) == model._meta.parameters().keys(), name
         # The `properties` list may include properties for commands other than `check`.
-        assert set(read.properties) == {prop.name for prop in (*model.model_properties(), *model.properties)}, name
+        assert set(read.properties) == {prop.name for prop in (*model._meta.model_properties(), *model.properties)}, (
+            name
+        )
 
 
 # -- real shells

@@ -79,9 +79,9 @@ def test_large_failure_graph_counts_omitted_transitions(cache):
     assert [node.step for node in graph.nodes] == list(range(len(trace.steps)))
     assert len(graph.nodes) < MAX_FAILURE_GRAPH_STATES
     for node in graph.nodes:
-        state = model.state_from_data(node.state)
+        state = model._interpreter.state_from_data(node.state)
         shown = sum(edge.source == node.id for edge in graph.edges)
-        assert shown + sum(node.others.values()) == len(list(model.transitions(state)))
+        assert shown + sum(node.others.values()) == len(list(model._interpreter.transitions(state)))
 
 
 def test_a_diagram_is_built_once_for_each_trace(trace):

@@ -36,7 +36,7 @@ def trace_of(model, *calls, kind="run", loop=None):
     run = Execution(model.initial_states()[0])
     for call in calls:
         name, _, arguments = call.partition(" ")
-        steps = model.transitions(run.last_state, only=name)
+        steps = model._interpreter.transitions(run.last_state, only=name)
         step = next(step for step in steps if arguments in str(dict(step.arguments)))
         if step.fault is not None:
             return Participants(model).trace("fault", None, run, step.fault)

@@ -49,11 +49,11 @@ def trace_of(model, *calls, violates=None):
     run = Execution(model.initial_states()[0])
     for call in calls:
         name, *arguments = call.split()
-        steps = model.transitions(run.last_state, only=name)
+        steps = model._interpreter.transitions(run.last_state, only=name)
         run = run.extended(next(step for step in steps if [*map(str, step.arguments.values())] == arguments))
     if violates is None:
         return Participants(model).trace("run", None, run)
-    [prop] = [prop for prop in model.model_properties() if prop.name == violates]
+    [prop] = [prop for prop in model._meta.model_properties() if prop.name == violates]
     assert not prop.predicate(model.at(run.last_state))
     return Participants(model).trace(prop.kind, violates, run, reason=explain_property(prop, model.at(run.last_state)))
 
@@ -257,7 +257,7 @@ def test_a_step_beyond_the_bounds_is_drawn():
     run = Execution(model.initial_states()[0])
     with ignoring_bounds():
         for _ in range(2):
-            run = run.extended([*model.transitions(run.last_state, only="inform")][1])
+            run = run.extended([*model._interpreter.transitions(run.last_state, only="inform")][1])
     assert len(build_diagram(Participants(model).trace("run", None, run)).rows) == 3
 
 

@@ -85,7 +85,7 @@ def collect_fairness(actions: Sequence[Action], declared: object) -> tuple[Fairn
 
 
 def with_listed_fairness(action: Action, constraints: Iterable[FairnessSpec]) -> Action:
-    """Return the action with the `fair` and `fair_per` that users see in `model.actions`."""
+    """Return the action with the `fair` and `fair_per` of the first constraint that names it."""
     own = next((spec for spec in constraints if action.name in spec.actions and not spec.process), None)
     return action if own is None else dataclasses.replace(action, fair=own.strength, fair_per=own.per)
 

@@ -68,7 +68,7 @@ def search():
 
 
 def look(search, model=Clock):
-    properties = model().model_properties()
+    properties = model()._meta.model_properties()
     return audit_search(ModelBuild(model()), search, properties, [prop.name for prop in properties], Deadline())
 
 
@@ -142,7 +142,7 @@ def test_audit_detects_disagreement_with_native_python(name, search, monkeypatch
 
 
 def test_audit_detects_missing_state(search, monkeypatch):
-    lost = search.kernel.codec.encode(Clock().state_from_data({"n": 4}))
+    lost = search.kernel.codec.encode(Clock()._interpreter.state_from_data({"n": 4}))
     find = search.store.find
     monkeypatch.setattr(search.store, "find", lambda words: -1 if words == lost else find(words))
     with pytest.raises(InternalError, match="successor is missing"):

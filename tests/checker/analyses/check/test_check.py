@@ -187,8 +187,8 @@ def test_terminated_processes_are_not_a_deadlock(forgets, tmp_path):
     model = Handover(forgets=forgets)
     states = list(model.initial_states())
     for state in states:
-        states += [step.state for step in model.transitions(state) if step.state not in states]
-    terminal_states = [state for state in states if not any(model.transitions(state))]
+        states += [step.state for step in model._interpreter.transitions(state) if step.state not in states]
+    terminal_states = [state for state in states if not any(model._interpreter.transitions(state))]
     is_stuck = any(set(state.work.values()) != {"done"} for state in terminal_states)
     assert terminal_states
     assert is_stuck == bool(forgets)

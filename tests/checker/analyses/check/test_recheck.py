@@ -196,10 +196,10 @@ class Wrong(Model):
 def recheck_as_passed(model, result, **changes):
     passed = PropertyResults(dataclasses.replace(item, verdict=Holds()) for item in result.properties)
     forged = dataclasses.replace(result, properties=passed, **changes)
-    return recheck(model, model.model_properties(), forged, "all states", RecheckBudget(DEFAULT_WORK, Deadline()))
+    return recheck(model, model._meta.model_properties(), forged, "all states", RecheckBudget(DEFAULT_WORK, Deadline()))
 
 
-@pytest.mark.parametrize("name", [prop.name for prop in Wrong.model_properties()])
+@pytest.mark.parametrize("name", [prop.name for prop in Wrong._meta.model_properties()])
 def test_a_false_pass_of_each_kind_of_property_is_an_internal_error(name):
     with pytest.raises(InternalError, match=name):
         recheck_as_passed(Wrong(), check(Wrong, properties=[name]))

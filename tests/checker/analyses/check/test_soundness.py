@@ -140,7 +140,7 @@ class HugeProperty(Model):
 
 @pytest.mark.parametrize("model", [Huge, HugeProperty])
 def test_kernel_integer_overflow_is_inconclusive(model):
-    assert all(step.fault is None for step in model().transitions(model().initial_states()[0]))
+    assert all(step.fault is None for step in model()._interpreter.transitions(model().initial_states()[0]))
     result = quorate.check(model())
     assert isinstance(result.verdict, Inconclusive)
     assert "2**61" in result.verdict.reason

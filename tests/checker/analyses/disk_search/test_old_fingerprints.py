@@ -45,5 +45,5 @@ class IgnoresAnArgument(Base):
 
 @pytest.mark.parametrize(("model", "is_same"), [(Hooked, True), (Overridden, False), (IgnoresAnArgument, False)])
 def test_only_an_unedited_hook_is_inlined(model, is_same):
-    stored = Format3Fingerprints(Before()).fingerprint(Before().actions[0].body)
-    assert (Format3WithoutHooks(model()).fingerprint(model().actions[0].body) == stored) == is_same
+    stored = Format3Fingerprints(Before()).fingerprint(Before()._meta.actions[0].body)
+    assert (Format3WithoutHooks(model()).fingerprint(model()._meta.actions[0].body) == stored) == is_same

@@ -110,7 +110,7 @@ class Triple(Model):
 def test_the_novelty_search_finds_a_violation_in_few_states(model, steps):
     # A breadth-first search of Haystack stores C(35, 6) = 1,623,160 states before it reaches depth 30.
     options = SearchOptions(Limits(max_states=50_000), never, threads=1)
-    with Exploration(ModelBuild(model), model.model_properties(), options, NoveltySearch) as exploration:
+    with Exploration(ModelBuild(model), model._meta.model_properties(), options, NoveltySearch) as exploration:
         assert len(exploration.result().trace.steps) - 1 == steps
 
 

@@ -85,7 +85,7 @@ def blockers(model):
     announced = []
     result = prover.prove_parameterized(
         ModelBuild(model),
-        model.model_properties(),
+        model._meta.model_properties(),
         (),
         ["nodes"],
         ProofOptions(),
@@ -125,7 +125,7 @@ def test_a_construct_is_reported_at_its_line(name, tmp_path):
 )
 def test_a_weak_encoding_is_recorded(condition, weak, tmp_path):
     model = model_with(f"terms = [self.term[n] for n in self.up]\nself.highest = int({condition})", tmp_path)
-    solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+    solver = ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["nodes"])
     solver.transition(0)
     assert list(dict.fromkeys(solver.theory.weak_encodings)) == weak
 
@@ -150,7 +150,7 @@ def property_error(body, tmp_path):
     declaration = f"        pass\n\n    @invariant\n    def checks(self):\n{textwrap.indent(body, ' ' * 8)}"
     (tmp_path / "cluster.py").write_text(MODEL.format(body=declaration))
     model = find_model(str(tmp_path / "cluster.py"))()
-    return ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"]).property_error(1)
+    return ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["nodes"]).property_error(1)
 
 
 def test_a_capacity_check_is_not_reported_as_a_count(tmp_path):
@@ -185,7 +185,7 @@ def test_the_example_of_a_rewrite_has_an_exact_encoding(name, tmp_path):
     example = textwrap.dedent(CATALOG[name].hint.partition("\n")[2])
     is_statement = example.startswith(("for ", "self."))
     model = model_with(example if is_statement else f"_result = {example}", tmp_path)
-    solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+    solver = ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["nodes"])
     assert not any(solver.step_errors())
     assert solver.transition(0).is_exact
     assert not solver.theory.weak_encodings

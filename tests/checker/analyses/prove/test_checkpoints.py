@@ -38,7 +38,7 @@ def load(tmp_path):
         path = tmp_path / "split.py"
         path.write_text(MODEL + textwrap.indent(body, " " * 8))
         model = find_model(str(path))()
-        return model, ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+        return model, ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["nodes"])
 
     return load
 

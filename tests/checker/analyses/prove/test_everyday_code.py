@@ -38,7 +38,7 @@ MODELS = [
 
 
 def names(model, *, are_true):
-    return {prop.name for prop in model.model_properties() if prop.name.startswith("false_") != are_true}
+    return {prop.name for prop in model._meta.model_properties() if prop.name.startswith("false_") != are_true}
 
 
 def proved(model, free, monkeypatch):
@@ -46,7 +46,7 @@ def proved(model, free, monkeypatch):
     # Give up on false claims early. A short `query_time` would also stop true ones on a busy machine.
     monkeypatch.setattr(query_solver, "MAX_SECONDS", 1.0)
     result = prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), free, ProofOptions(), Deadline()
+        ModelBuild(model), model._meta.model_properties(), (), free, ProofOptions(), Deadline()
     )
     assert not result.unsupported
     return {goal.name for goal in result.goals}
@@ -71,7 +71,7 @@ def test_a_search_violates_each_twin(model):
 
 @pytest.mark.parametrize("model", MODELS)
 def test_the_encoding_is_exact(model):
-    solver = query_solver.ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+    solver = query_solver.ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["nodes"])
     assert not any(solver.step_errors())
     assert all(solver.transition(index).is_exact for index in range(len(solver.system.actions)))
     result = validate_fully(solver, model(), range(len(solver.properties)), walks_everywhere=False)

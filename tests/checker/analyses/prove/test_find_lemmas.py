@@ -152,7 +152,7 @@ def test_inferred_lemmas_prove_goal(name, goal):
     text = LEMMA_IMPORTS + "\n\n".join(lemma.source for lemma in result.lemmas)
     lemmas = load_properties(text, f"pasted for {name}", {})
     assert [lemma.name for lemma in lemmas] == [lemma.name for lemma in result.lemmas]
-    assert not {lemma.name for lemma in model.model_lemmas()} & {lemma.name for lemma in lemmas}
+    assert not {lemma.name for lemma in model._meta.model_lemmas()} & {lemma.name for lemma in lemmas}
     proof = quorate.prove(model, properties=[goal], lemmas=lemmas)
     assert isinstance(proof.verdict, Proved)
 

@@ -141,7 +141,7 @@ def test_no_choosable_atom_if_acceptors_ignore_their_promises():
 
 
 def test_action_dependencies_include_reads_but_not_writes():
-    system = ModelBuild(LockServer()).system(LockServer().model_properties())
+    system = ModelBuild(LockServer()).system(LockServer()._meta.model_properties())
     reads = {part.name: {system.variables[index][0]: kind for index, kind in read_set(part)} for part in system.actions}
     assert reads["release"] == {"network": "Unlock"}
     assert reads["grant"] == {"free": "", "network": "Lock"}

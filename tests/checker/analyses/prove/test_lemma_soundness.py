@@ -62,7 +62,7 @@ def reached(model):
 
 def true_claims(model):
     views = [model.at(state) for state in reached(model)]
-    return {prop.name for prop in model.model_properties() if all(prop(view) for view in views)}
+    return {prop.name for prop in model._meta.model_properties() if all(prop(view) for view in views)}
 
 
 SEEDS = [*range(2), *(pytest.param(seed, marks=pytest.mark.full) for seed in range(2, 60))]
@@ -74,7 +74,7 @@ SEEDS = [*range(2), *(pytest.param(seed, marks=pytest.mark.full) for seed in ran
 def test_proved_invariants_and_inferred_lemmas_hold(seed):
     drawn_model = drawn(seed)
     true = true_claims(drawn_model(nodes=2))
-    for claims in (true, {prop.name for prop in drawn_model.model_properties()} - true):
+    for claims in (true, {prop.name for prop in drawn_model._meta.model_properties()} - true):
         if not claims:
             continue
         result = quorate.prove(

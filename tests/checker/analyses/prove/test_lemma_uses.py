@@ -116,7 +116,7 @@ def test_lemmas_passed_to_prove_are_validated():
 
 
 def test_a_subclass_may_drop_a_used_lemma():
-    assert type("FewerLemmas", (model_with([never_marked]),), {"lemmas": []}).model_lemmas() == ()
+    assert type("FewerLemmas", (model_with([never_marked]),), {"lemmas": []})._meta.model_lemmas() == ()
 
 
 @pytest.mark.parametrize("uses", ["never_marked", never_marked, [never_copied], [1]])
@@ -127,7 +127,7 @@ def test_uses_must_list_invariants_or_names(uses):
 
 def test_the_cache_key_depends_on_uses(tmp_path):
     models = [model_with(uses) for uses in ([], [never_marked], ["never_marked"])]
-    paths = [ProofCache(ModelBuild(model(), tmp_path), model.model_properties()).entry.path for model in models]
+    paths = [ProofCache(ModelBuild(model(), tmp_path), model._meta.model_properties()).entry.path for model in models]
     assert paths[0] != paths[1] == paths[2]
 
 

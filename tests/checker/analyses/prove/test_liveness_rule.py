@@ -54,7 +54,7 @@ def apply_rule(cls):
     [claim] = declared_claims(model)
     budget = WorkBudget(math.inf, Deadline(None, lambda: False))
     prover = LivenessProver(as_build(model, None), claim, budget, 60.0, lambda line: None)
-    return prover.prove(model.model_lemmas(), list(model.parameters()))
+    return prover.prove(model._meta.model_lemmas(), list(model._meta.parameters()))
 
 
 class Workers(Model):
@@ -403,7 +403,7 @@ LIMITED = [
 def test_rule_proves(cls):
     result = apply_rule(cls).property
     assert isinstance(result.verdict, Proved)
-    assert result.proof.scope.names == tuple(cls().parameters())
+    assert result.proof.scope.names == tuple(cls()._meta.parameters())
     assert result.proof.fairness
 
 

@@ -22,7 +22,9 @@ def small_resource_limit(monkeypatch):
 
 
 def attempt(model, free):
-    return prover.prove_parameterized(ModelBuild(model), model.model_properties(), (), free, ProofOptions(), Deadline())
+    return prover.prove_parameterized(
+        ModelBuild(model), model._meta.model_properties(), (), free, ProofOptions(), Deadline()
+    )
 
 
 def group_of(minimum, *, symmetric=True):
@@ -131,7 +133,9 @@ def test_quorums_that_may_be_disjoint_are_not_proved_to_intersect(model):
 
 def test_only_instances_within_the_assumption_cross_check_a_proof():
     def sizes(model):
-        return {tuple(small.model.parameters_in_use.values()) for small in small_instances(ModelBuild(model), SIZES)}
+        return {
+            tuple(small.model._meta.parameters_in_use.values()) for small in small_instances(ModelBuild(model), SIZES)
+        }
 
     everything = sizes(ReadWrite(nodes=4))
     assert (2, 1, 1) in everything

@@ -170,9 +170,9 @@ class DoublesLog(Window):
 def prove_for_any(model):
     return prove_parameterized(
         ModelBuild(model()),
-        model.model_properties(),
-        model.model_lemmas(),
-        list(model.parameters()),
+        model._meta.model_properties(),
+        model._meta.model_lemmas(),
+        list(model._meta.parameters()),
         ProofOptions(query_time=3),
         Deadline(),
     )

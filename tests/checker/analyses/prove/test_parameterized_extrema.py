@@ -23,7 +23,7 @@ def small_resource_limit(monkeypatch):
 
 def attempt(model):
     return prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), ["nodes"], ProofOptions(), Deadline()
+        ModelBuild(model), model._meta.model_properties(), (), ["nodes"], ProofOptions(), Deadline()
     )
 
 
@@ -34,7 +34,7 @@ def proved(model):
 
 
 def validate(model):
-    solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+    solver = ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["nodes"])
     return validate_fully(solver, model(), range(len(solver.properties))).counts
 
 

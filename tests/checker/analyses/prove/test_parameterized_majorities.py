@@ -37,14 +37,14 @@ pytestmark = pytest.mark.slow
 
 def proved(model, free=("servers",), query_time=1):
     result = prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), free, ProofOptions(query_time=query_time), Deadline()
+        ModelBuild(model), model._meta.model_properties(), (), free, ProofOptions(query_time=query_time), Deadline()
     )
     assert not result.unsupported
     return {goal.name for goal in result.goals}
 
 
 def solver_for(model):
-    solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["servers"])
+    solver = ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["servers"])
     assert not any(map(solver.property_error, range(len(solver.properties))))
     return solver
 
@@ -162,7 +162,7 @@ class Spellings(TwoGroups):
 
 @pytest.mark.parametrize("model", [Overlaps, Spellings])
 def test_true_claims_about_majorities_are_proved(model):
-    assert proved(model()) == {prop.name for prop in model().model_properties()}
+    assert proved(model()) == {prop.name for prop in model()._meta.model_properties()}
 
 
 class FalseNeighbors(TwoGroups):

@@ -99,8 +99,8 @@ def test_a_step_invariant_in_lemmas_is_checked_once_and_not_assumed():
         properties = [is_empty, stays_shut]
         lemmas = [invariant(stays_shut, uses=[is_empty])]
 
-    assert Listed.model_properties() == (is_empty, stays_shut)
-    assert Listed.model_lemmas() == ()
+    assert Listed._meta.model_properties() == (is_empty, stays_shut)
+    assert Listed._meta.model_lemmas() == ()
     result = prove_for_any(Listed(), [is_empty, *Listed.lemmas], ["nodes"])
     assert not result.unsupported
     assert not result.goals
@@ -111,7 +111,7 @@ def test_a_step_invariant_in_lemmas_must_be_a_property():
         lemmas = [invariant(never_unlocked, uses=[])]
 
     with pytest.raises(LoadError, match="not an invariant"):
-        Unlisted.model_lemmas()
+        Unlisted._meta.model_lemmas()
 
 
 class Outliers(Model):
@@ -143,7 +143,7 @@ class Outliers(Model):
 
 @pytest.mark.slow
 def test_capacities_are_checked_in_branches_that_only_other_sizes_take():
-    result = prove_for_any(Outliers(), Outliers.model_properties(), ["top", "late"])
+    result = prove_for_any(Outliers(), Outliers._meta.model_properties(), ["top", "late"])
     assert [goal.name for goal in result.goals] == ["works"]
     assert {failure.variable for failure in result.assumptions.failures} == {"log", "seen", "network"}
 
@@ -168,4 +168,4 @@ def test_a_dict_key_that_depends_on_a_free_parameter_is_refused():
     """Regression: the keys were checked for completeness at the parameter's current value only."""
     assert ModelBuild(CollidingKeys).system().actions
     with pytest.raises(LoadError):
-        ParameterizedSolver(ModelBuild(CollidingKeys), CollidingKeys.model_properties(), ["k"])
+        ParameterizedSolver(ModelBuild(CollidingKeys), CollidingKeys._meta.model_properties(), ["k"])

@@ -434,12 +434,12 @@ def test_invariant_true_only_for_large_sizes_is_not_proved():
     for size in (1, 2, 3, 4):
         searched = quorate.check(Pages(size=size), keep_going=True)
         violated |= {prop.name for prop in searched.properties if prop.verdict.name == "violated"}
-    assert violated == {prop.name for prop in Pages.model_properties()} - TRUE
+    assert violated == {prop.name for prop in Pages._meta.model_properties()} - TRUE
 
 
 def test_parameterized_proof_is_cross_checked_at_smallest_size(tmp_path):
     build = ModelBuild(Pages(), tmp_path)
-    with StateSpaceCache(Pages.model_properties(), lambda: False) as spaces:
+    with StateSpaceCache(Pages._meta.model_properties(), lambda: False) as spaces:
         cross_check_proof(build, ["size"], ["some_room"], spaces, Deadline())
         with pytest.raises(InternalError, match="size=1"):
             cross_check_proof(build, ["size"], ["starts_at_three"], spaces, Deadline())
@@ -531,11 +531,11 @@ def test_check_includes_background_proofs(tmp_path):
 def test_proofs_are_cached_and_corrupt_entry_is_ignored(tmp_path):
     first = quorate.check(Wheel(), z3_time=30.0, cache_dir=tmp_path)
     entry = CacheEntry(next(tmp_path.glob("*.proof")))
-    cached = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel.model_properties())
+    cached = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel._meta.model_properties())
     assert cached._process is None
     assert first.properties[0].proof.cti.trace.steps == cached.wait_for_proofs(0.0)["not_bad"].cti.trace.steps
     entry.path.write_text("{")
-    broken = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel.model_properties())
+    broken = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel._meta.model_properties())
     assert broken.wait_for_proofs(30.0)["not_bad"].status == "not inductive"
 
 
@@ -544,7 +544,7 @@ def test_timed_out_proof_is_awaited_again_only_with_more_time(tmp_path, monkeypa
     def waits(seconds):
         timeouts = []
         monkeypatch.setattr("quorate.host.supervision.is_readable", lambda pipe, timeout, _: timeouts.append(timeout))
-        prover = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel.model_properties())
+        prover = BackgroundProver(ModelBuild(Wheel(), tmp_path), Wheel._meta.model_properties())
         prover.start()
         assert prover.wait_for_proofs(seconds)["not_bad"].status == "unknown"
         *start_up, for_proofs = map(round, timeouts)
@@ -561,7 +561,7 @@ def test_timed_out_proof_is_awaited_again_only_with_more_time(tmp_path, monkeypa
 
 
 def test_cache_retries_unknown_proofs_and_keeps_refusals(tmp_path):
-    properties = Wheel.model_properties()
+    properties = Wheel._meta.model_properties()
     first = BackgroundProver(ModelBuild(Wheel(), tmp_path), properties)
     proof = first.wait_for_proofs(30.0)["not_bad"]
     entry = CacheEntry(next(tmp_path.glob("*.proof")))
@@ -582,12 +582,12 @@ def test_cache_retries_unknown_proofs_and_keeps_refusals(tmp_path):
 
 def test_prove_results_are_cached_for_later_checks(tmp_path):
     def known():
-        prover = BackgroundProver(ModelBuild(Steps(), tmp_path), Steps.model_properties())
+        prover = BackgroundProver(ModelBuild(Steps(), tmp_path), Steps._meta.model_properties())
         prover.close()
         return {name: proof.lemmas for name, proof in prover._cached.proofs.items() if proof.status == "inductive"}
 
     # A proof with an explicit list of lemmas does not share the cache entry.
-    quorate.prove(Steps(), cache_dir=tmp_path, lemmas=Steps.model_lemmas())
+    quorate.prove(Steps(), cache_dir=tmp_path, lemmas=Steps._meta.model_lemmas())
     assert known() == {}
     proved = quorate.prove(Steps(), cache_dir=tmp_path)
     assert known() == {result.name: result.proof.lemmas for result in proved.properties} != {}
@@ -693,7 +693,7 @@ def test_no_property_is_compiled_when_nothing_is_provable(tmp_path, monkeypatch)
 
 
 def test_crashed_background_prover_is_retried(tmp_path):
-    properties = Wheel.model_properties()
+    properties = Wheel._meta.model_properties()
     crashed = BackgroundProver(ModelBuild(Wheel(), tmp_path), properties)
     crashed.start()
     crashed._process.kill()
@@ -703,7 +703,7 @@ def test_crashed_background_prover_is_retried(tmp_path):
 
 
 def test_settled_proof_resets_cached_wait_time(tmp_path):
-    properties = Wheel.model_properties()
+    properties = Wheel._meta.model_properties()
     BackgroundProver(ModelBuild(Wheel(), tmp_path), properties).wait_for_proofs(30.0)
     entry = CacheEntry(next(tmp_path.glob("*.proof")))
     written = entry.read_json()
@@ -737,7 +737,7 @@ def test_state_limit_of_one_search_does_not_affect_next(tmp_path):
             return self.x < 3
 
     build = ModelBuild(Up, tmp_path)
-    with StateSpaceCache(Up.model_properties(), lambda: False) as spaces:
+    with StateSpaceCache(Up._meta.model_properties(), lambda: False) as spaces:
         assert spaces.reachable(build, 60.0, 10).first_violated(["small"]) == "small"
         reachable = spaces.reachable(build, 60.0)
         assert reachable.is_complete

@@ -49,7 +49,7 @@ FIFTY = 50
 def attempt(model):
     build = ModelBuild(model).with_history()
     return prover.prove_parameterized(
-        build, model.model_properties(), model.model_lemmas(), ["k"], ProofOptions(query_time=2), Deadline()
+        build, model._meta.model_properties(), model._meta.model_lemmas(), ["k"], ProofOptions(query_time=2), Deadline()
     )
 
 

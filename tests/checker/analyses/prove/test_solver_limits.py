@@ -28,7 +28,7 @@ class Lock(Model):
 
 def test_a_longer_query_time_raises_the_step_limit(monkeypatch):
     monkeypatch.setattr(query_solver, "RLIMIT_PER_SECOND", 1)
-    solver = query_solver.ParameterizedSolver(ModelBuild(Lock), Lock.model_properties(), ["Client"])
+    solver = query_solver.ParameterizedSolver(ModelBuild(Lock), Lock._meta.model_properties(), ["Client"])
     assert solver.answer(Query("step", 0, 0, (0,))).why == StepLimitReached()
     assert solver.answer(Query("step", 0, 0, (0,), seconds=1e7)).status == "yes"
 
@@ -54,14 +54,16 @@ def test_a_goal_that_only_raises_an_error_at_the_given_size_is_not_refuted():
         def reads_beyond_the_end(self):
             return len(self.marks) == 0 or self.marks[2 * len(self.marks) - 2] >= 0
 
-    selector = hypothesis_selection.HypothesisSelector(ModelBuild(Trail), Trail.model_properties())
+    selector = hypothesis_selection.HypothesisSelector(ModelBuild(Trail), Trail._meta.model_properties())
     assert selector.select(0, 0, (0,)) is None
     assert not selector.refuted
 
 
 def test_hypothesis_selection_skips_a_large_encoding(monkeypatch):
     def select():
-        return hypothesis_selection.HypothesisSelector(ModelBuild(Lock), Lock.model_properties()).select(0, 0, (0,))
+        return hypothesis_selection.HypothesisSelector(ModelBuild(Lock), Lock._meta.model_properties()).select(
+            0, 0, (0,)
+        )
 
     assert select() == (0,)
     monkeypatch.setattr(hypothesis_selection, "MAX_ENCODING_TERMS", 1)

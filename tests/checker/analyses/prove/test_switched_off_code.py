@@ -47,7 +47,7 @@ class Election(Model):
 @pytest.mark.parametrize("fixed", [True, False])
 def test_code_after_an_unconditional_return_is_not_encoded(fixed):
     model = Election(fixed=fixed)
-    solver = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["servers"])
+    solver = ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["servers"])
     assert (solver.property_error(0) is None) == fixed
     assert (not any(solver.step_errors())) == fixed
     if fixed:

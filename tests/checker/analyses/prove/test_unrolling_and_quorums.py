@@ -28,7 +28,7 @@ FREE = {Unrolled: ["nodes"], Distinct: ["nodes"], Tuples: ["nodes"], Byzantine: 
 
 
 def names(model, *, are_true):
-    return {prop.name for prop in model.model_properties() if prop.name.startswith("false_") != are_true}
+    return {prop.name for prop in model._meta.model_properties() if prop.name.startswith("false_") != are_true}
 
 
 @pytest.mark.parametrize("model", FREE)
@@ -36,7 +36,7 @@ def test_only_the_true_invariants_are_proved(model, monkeypatch):
     skip_validation(monkeypatch)
     monkeypatch.setattr(query_solver, "MAX_SECONDS", 1.0)
     result = prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), FREE[model], ProofOptions(), Deadline()
+        ModelBuild(model), model._meta.model_properties(), (), FREE[model], ProofOptions(), Deadline()
     )
     assert not result.unsupported
     assert {goal.name for goal in result.goals} == names(model, are_true=True)
@@ -50,7 +50,7 @@ def test_a_search_violates_each_twin(model):
 
 @pytest.mark.parametrize("model", FREE)
 def test_the_encoding_is_exact(model):
-    solver = query_solver.ParameterizedSolver(ModelBuild(model), model.model_properties(), FREE[model])
+    solver = query_solver.ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), FREE[model])
     assert all(solver.transition(index).is_exact for index in range(len(solver.system.actions)))
     result = validate_fully(solver, model(), range(len(solver.properties)), walks_everywhere=False)
     # Only samples can validate a quantifier over a computed range.

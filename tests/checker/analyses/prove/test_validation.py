@@ -51,12 +51,12 @@ pytestmark = pytest.mark.never_sampled
 
 def attempt(model):
     return prover.prove_parameterized(
-        ModelBuild(model), model.model_properties(), (), ["nodes"], ProofOptions(query_time=2), Deadline()
+        ModelBuild(model), model._meta.model_properties(), (), ["nodes"], ProofOptions(query_time=2), Deadline()
     )
 
 
 def validated(model):
-    asker = ParameterizedSolver(ModelBuild(model), model.model_properties(), ["nodes"])
+    asker = ParameterizedSolver(ModelBuild(model), model._meta.model_properties(), ["nodes"])
     assert not any(asker.step_errors())
     goals = range(len(asker.properties))
     assert not any(map(asker.property_error, goals))
@@ -297,7 +297,7 @@ class Graph(Nodes):
 def test_definitions_that_print_alike_get_different_symbols():
     """Regression: a symbol was named after the text of its definition, in which a free and a bound variable looked the
     same. Both counts, or both maxima, were one constant, and z3 proved them equal."""
-    solver = ParameterizedSolver(ModelBuild(Graph), Graph.model_properties(), ["nodes"])
+    solver = ParameterizedSolver(ModelBuild(Graph), Graph._meta.model_properties(), ["nodes"])
     solver.hypothesis(0)
     solver.hypothesis(1)
     assert len(solver.theory.sums.by_name) == 2
@@ -391,7 +391,7 @@ class Auction(Nodes):
 @pytest.mark.slow
 @pytest.mark.parametrize("model", [Copies, Auction])
 def test_a_full_collection_or_a_tie_is_no_mismatch(model):
-    solver = ParameterizedSolver(ModelBuild(model), [], list(model.parameters()))
+    solver = ParameterizedSolver(ModelBuild(model), [], list(model._meta.parameters()))
     assert not any(solver.step_errors())
     assert validate_fully(solver, model(), []).uncompared() == ()
 

@@ -188,7 +188,7 @@ def test_stale_messages_are_inferred_and_described():
 @pytest.mark.slow
 def test_paxos_rules_keep_the_model_symmetric():
     model = Paxos()
-    system = compile_model(model, [prop for prop in model.model_properties() if prop.name == "agreement"])
+    system = compile_model(model, [prop for prop in model._meta.model_properties() if prop.name == "agreement"])
     result = sweep_dead_cells(system, model.initial_states()[0])
     assert result.descriptions == (
         "Promise messages m when any(x.bal == m.bal for x in network.of(Accept))",

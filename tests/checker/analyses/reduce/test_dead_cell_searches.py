@@ -199,7 +199,7 @@ def broken_variants():
 @pytest.mark.parametrize("variant", list(broken_variants()))
 def test_shipped_bugs_are_found_at_the_same_depth(variant):
     model = variant(**variant.expected.found_at)
-    selected = [prop for prop in model.model_properties() if variant.expected.matches(prop.name)]
+    selected = [prop for prop in model._meta.model_properties() if variant.expected.matches(prop.name)]
     if not selected or any(prop.kind not in ("invariant", "step_invariant") for prop in selected):
         pytest.skip("the variant violates no invariant")
     system = compile_model(model, selected)
@@ -215,7 +215,7 @@ def test_shipped_bugs_are_found_at_the_same_depth(variant):
 @pytest.mark.slow
 def test_sweeps_shrink_the_state_space_of_paxos():
     model = Paxos()
-    system = compile_model(model, [prop for prop in model.model_properties() if not prop.is_temporal])
+    system = compile_model(model, [prop for prop in model._meta.model_properties() if not prop.is_temporal])
     swept = sweep_dead_cells(system, model.initial_states()[0])
     (full, full_count), (reduced, reduced_count) = search(model, system), search(model, swept.system)
     assert reduced == full

@@ -152,7 +152,7 @@ def test_graph_size_matches_the_search_statistics(name, parameters):
 def test_edges_match_the_successors_computed_in_python():
     model = find_model("lock-server")(clients=2)
     graph = state_graph(model)
-    states = {node.id: model.state_from_data(node.state) for node in graph.nodes}
+    states = {node.id: model._interpreter.state_from_data(node.state) for node in graph.nodes}
     for node in graph.nodes:
         leaving = [edge for edge in graph.edges if edge.source == node.id]
         taken = [(step.action, step.state) for step in model.successors(states[node.id])]

@@ -201,7 +201,7 @@ def test_each_walk_is_a_valid_execution_and_replays_outside_its_batch():
     for number in range(50):
         path = taker.replay_walk(block, number, 4)
         assert path == [batched[number, steps] for steps in range(len(path))]
-        states = [kernel.codec.decode(words, model.variables) for words in path]
+        states = [kernel.codec.decode(words, model._meta.variables) for words in path]
         starts.add(states[0])
         assert states[0] in model.initial_states()
         for old, new in itertools.pairwise(states):

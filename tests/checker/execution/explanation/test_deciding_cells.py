@@ -60,7 +60,7 @@ def explained(tmp_path):
         model = find_model(str(path))()
         [start] = model.initial_states()
         run = Execution(start).extended(*model.successors(start))
-        [prop] = model.model_properties()
+        [prop] = model._meta.model_properties()
         assert not prop(model.at(run.last_state))
         reason = explain_property(prop, model.at(run.last_state))
         return Participants(model).trace("invariant", "holds", run, reason=reason)

@@ -100,7 +100,7 @@ LINES = {
 def test_explanation_shows_the_deciding_subexpression(name):
     model = Example()
     [state] = model.initial_states()
-    prop = next(prop for prop in model.model_properties() if prop.name == name)
+    prop = next(prop for prop in model._meta.model_properties() if prop.name == name)
     assert not prop(model.at(state))
     assert explain_property(prop, model.at(state)).line() == LINES[name]
 
@@ -109,7 +109,7 @@ def test_a_step_invariant_is_explained_with_old_and_new_values():
     model = Example()
     [old] = model.initial_states()
     [step] = model.successors(old)
-    [prop] = [prop for prop in model.model_properties() if prop.kind == "step_invariant"]
+    [prop] = [prop for prop in model._meta.model_properties() if prop.kind == "step_invariant"]
     assert explain_property(prop, model.at(old), model.at(step.state)).line() == "new.x <= self.x (4 <= 3)"
 
 

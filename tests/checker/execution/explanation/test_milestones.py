@@ -170,7 +170,7 @@ def trace_of(name):
     model = Scripted()
     run = Execution(next(iter(model.initial_states())))
     for _ in range(5):
-        run = run.extended(next(iter(model.transitions(run.last_state))))
+        run = run.extended(next(iter(model._interpreter.transitions(run.last_state))))
     prop = getattr(Scripted, name)
     views = [model.at(state) for state in run.last_states(2 if prop.kind == "step_invariant" else 1)]
     assert not prop(*views)

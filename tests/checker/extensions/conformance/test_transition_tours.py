@@ -186,7 +186,7 @@ def shortest(model):
 
 @pytest.mark.parametrize("model", [LockServer(clients=2), TwoPhaseCommit(resource_managers=2), Stock(most=3)])
 def test_tours_reach_each_action_pair_by_shortest_path(model):
-    names = [action.name for action in model.actions if action.kind != "init"]
+    names = [action.name for action in model._meta.actions if action.kind != "init"]
     lengths = {}
     for tour in TourGenerator(model, names).tours():
         if tour.is_allowed:

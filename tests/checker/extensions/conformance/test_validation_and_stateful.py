@@ -129,7 +129,7 @@ def test_partially_logged_execution_conforms(model, seed, length):
     rng = random.Random(seed)
     events = [event(n, step, rng) for n, step in enumerate(walk(model, length, rng), start=1)]
     # An event without an action only observes the state, so the step before it must be hidden.
-    hidden = [action.name for action in model.actions] if any(e.action is None for e in events) else []
+    hidden = [action.name for action in model._meta.actions] if any(e.action is None for e in events) else []
     assert isinstance(validate_log(model, events, hidden=hidden), ConformingLog)
 
 
@@ -152,7 +152,7 @@ def test_log_may_use_arbitrary_node_ids(model, seed, length):
     rng = random.Random(seed)
     originals = [event(n, step, rng) for n, step in enumerate(walk(model, length, rng), start=1)]
     events = [Event(e.line, e.action, with_ids(logged(e.arguments)), with_ids(e.state)) for e in originals]
-    hidden = [action.name for action in model.actions] if any(e.action is None for e in events) else []
+    hidden = [action.name for action in model._meta.actions] if any(e.action is None for e in events) else []
     assert isinstance(validate_log(model, events, hidden=hidden), ConformingLog)
 
 
@@ -250,7 +250,7 @@ def test_too_many_candidate_states_lead_to_a_search_and_then_to_an_inconclusive_
     monkeypatch.setattr(limits, "MAX_POSSIBLE_STATES", 100)
     monkeypatch.setattr(backtracking, "FULL_BUDGET", 100)
     monkeypatch.setattr(backtracking, "MAX_CONFIGS_PER_EVENT", 100)
-    everything = [action.name for action in RaftElection().actions]
+    everything = [action.name for action in RaftElection()._meta.actions]
     assert validate_log(RaftElection(), [Event(1, "time_out")], hidden=everything).has_backtracked
     two_leaders = Event(1, None, {}, {"role": {"s1": "LEADER", "s2": "LEADER"}, "term": {"s1": 1, "s2": 1}})
     with pytest.raises(UsageError, match="step 1") as raised:

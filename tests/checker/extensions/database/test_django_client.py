@@ -54,7 +54,7 @@ def last_step(model):
     """Return the step that ends the first run of the method, or that fails."""
     [state] = model.initial_states()
     for _ in range(20):
-        step, *_ = model.transitions(state)
+        step, *_ = model._interpreter.transitions(state)
         state = step.state
         if state is None or all(point.name == "idle" for point in state["_doing"].values()):
             return step

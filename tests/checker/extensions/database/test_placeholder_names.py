@@ -54,8 +54,8 @@ def test_a_table_and_its_columns_may_be_named_like_placeholders(database):
 
     model = Counter()
     [state] = model.initial_states()
-    [update] = model.transitions(state)
-    [commit] = model.transitions(update.state)
+    [update] = model._interpreter.transitions(state)
+    [commit] = model._interpreter.transitions(update.state)
     row = commit.state.GONE[1]
     assert (row.ROW, row.TABLE) == (1, 1)
 
@@ -67,7 +67,7 @@ def test_a_local_or_a_table_may_be_named_like_a_placeholder_of_a_loop(tmp_path, 
     model = find_model(str(path))()
     [state] = model.initial_states()
     while len(state.done) < 3:
-        state = next(step.state for step in model.transitions(state))
+        state = next(step.state for step in model._interpreter.transitions(state))
     assert state.total == (1 + 2) + (0 + 1 + 2) + 2
 
 
@@ -82,6 +82,6 @@ def test_an_argument_may_be_named_like_the_placeholder_of_the_client():
 
     model = Setter()
     [state] = model.initial_states()
-    [update] = model.transitions(state)
-    [commit] = model.transitions(update.state)
+    [update] = model._interpreter.transitions(state)
+    [commit] = model._interpreter.transitions(update.state)
     assert commit.state.rows[1].n == 2

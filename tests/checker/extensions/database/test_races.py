@@ -33,7 +33,9 @@ def follow(model, *actions):
 
 def steps_of(model, state, action, client):
     return [
-        step for step in model.transitions(state) if step.action.startswith(action) and step.arguments["c"] == client
+        step
+        for step in model._interpreter.transitions(state)
+        if step.action.startswith(action) and step.arguments["c"] == client
     ]
 
 
@@ -114,7 +116,7 @@ def test_autocommit_update_can_lose_a_race():
 
 
 def test_row_order_is_unspecified_even_if_the_default_count_is_one():
-    assert any(action.name.endswith("_reordered") for action in Counter().actions)
+    assert any(action.name.endswith("_reordered") for action in Counter()._meta.actions)
 
 
 class Reuse(Model):

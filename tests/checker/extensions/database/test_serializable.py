@@ -25,7 +25,7 @@ def outcomes(model, *schedule):
         steps = [
             step
             for state in states
-            for step in model.transitions(state)
+            for step in model._interpreter.transitions(state)
             if step.action.startswith(method) and repr(step.arguments["c"]) == client
         ]
         titles = {step.title for step in steps}
@@ -75,7 +75,7 @@ def test_transaction_without_overlap_never_aborts():
 
 def test_possible_abort_is_not_fair():
     model = Checkout()
-    assert {action.name for action in model.actions if not action.fair} == {
+    assert {action.name for action in model._meta.actions if not action.fair} == {
         "pay_select_raced",
         "pay_insert_aborted",
         "pay_commit_aborted",
@@ -151,7 +151,7 @@ def test_autocommit_get_without_a_row_releases_its_snapshot():
 
     model = Poll()
     [start] = model.initial_states()
-    assert [step.state for step in model.transitions(start)] == [start]
+    assert [step.state for step in model._interpreter.transitions(start)] == [start]
 
 
 def test_predicate_over_too_many_values_is_refused():

@@ -125,5 +125,7 @@ def test_inference_usually_recovers_removed_steps():
 def changes(old, new, model):
     """Return the variables that a step changed, excluding internal database variables."""
     return {
-        name: value for name, value in new.items() if name in model.variables and name[0] != "_" and old[name] != value
+        name: value
+        for name, value in new.items()
+        if name in model._meta.variables and name[0] != "_" and old[name] != value
     }

@@ -291,7 +291,7 @@ def test_parameter_that_makes_weights_invalid_is_rejected():
         def toss(self, x):
             self.up = x
 
-    assert Shares(percent=100).actions[0].drawn["x"] == (0, 1)
+    assert Shares(percent=100)._meta.actions[0].drawn["x"] == (0, 1)
     with pytest.raises(ParameterError) as refused:
         Shares(percent=101)
     assert refused.value.exit_code == Exit.PARAMETER

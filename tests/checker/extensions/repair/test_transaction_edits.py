@@ -135,7 +135,7 @@ def test_lock_is_added_in_a_helper(tmp_path):
     assert text.replace(READ, LOCK) in candidate_texts(path)
     model = find_model(str(path))
     sampler = CallSampler(model(), RepairTarget(model, {}, {}).methods)
-    assert sampler.instrumented.variables.keys() == model().variables.keys()
+    assert sampler.instrumented._meta.variables.keys() == model()._meta.variables.keys()
 
 
 def test_patched_transaction_may_take_a_table_as_an_argument_type(tmp_path):
@@ -145,4 +145,4 @@ def test_patched_transaction_may_take_a_table_as_an_argument_type(tmp_path):
     [sql] = find_sql_methods(target)
     edits = next(transaction_candidates([sql])).edits
     patched = load_patched(target, Mend((), patch_files(edits, {"run": sql.method}), 0, edits=edits))
-    assert patched.cls.lookup("run").arguments["a"] is target.cls.lookup("run").arguments["a"]
+    assert patched.cls._meta.lookup("run").arguments["a"] is target.cls._meta.lookup("run").arguments["a"]

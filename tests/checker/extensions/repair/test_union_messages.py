@@ -47,7 +47,7 @@ def test_shared_field_is_compared_without_a_type_test(tmp_path):
     path = tmp_path / "sessions.py"
     path.write_text(SESSIONS.replace("FIELDS", "session=Session"))
     model = find_model(str(path))()
-    [hear] = [action for action in model.actions if action.name == "hear"]
+    [hear] = [action for action in model._meta.actions if action.name == "hear"]
     assert "m.session == me.session" in dict(TermEnumerator(model, "me", hear.arg_types, {}).conditions())
 
 

@@ -85,7 +85,7 @@ class Counter(Base):
         return self.field_of(None)
 
 
-@pytest.mark.parametrize("prop", Counter.model_properties(), ids=lambda prop: prop.name)
+@pytest.mark.parametrize("prop", Counter._meta.model_properties(), ids=lambda prop: prop.name)
 def test_property_reads_only_n(prop):
     assert variables_read(prop, Counter()) == ("n",)
 

@@ -60,7 +60,7 @@ def error_codes(build):
 
 
 def fairness_of(model):
-    return {entry.name: entry.fair for entry in model().actions if entry.fair}
+    return {entry.name: entry.fair for entry in model()._meta.actions if entry.fair}
 
 
 class Root(Model):
@@ -83,7 +83,7 @@ P, Q, R = named("p"), named("q"), named("r")
 @pytest.mark.parametrize("attribute", ["properties", "lemmas"])
 def test_the_lists_of_all_bases_are_merged_unless_the_class_has_its_own(attribute):
     def listed(model):
-        return list(getattr(model, f"model_{attribute}")())
+        return list(getattr(model._meta, f"model_{attribute}")())
 
     first = derive(Root, **{attribute: [P, Q]})
     second = derive(Root, **{attribute: [Q, R]})
@@ -101,7 +101,7 @@ def test_a_replaced_entry_stays_replaced_although_another_base_inherits_it(order
     base = derive(Root, properties=[P], fairness=[weak("up")])
     stricter = named("p")
     both = derive(*order([derive(base), derive(base, properties=[stricter], fairness=[strong("up")])]))
-    assert both.model_properties() == (stricter,)
+    assert both._meta.model_properties() == (stricter,)
     assert fairness_of(both) == {"up": "strong"}
 
 
@@ -172,7 +172,7 @@ def test_different_declarations_of_one_name_are_an_error_unless_the_class_choose
     name, *values = CONFLICTS[case]
     bases = [derive(Root, **{name: value}) for value in values]
     assert error_codes(lambda: derive(*bases)) == {"Q027"}
-    assert derive(*bases, **{name: values[1]})().variables
+    assert derive(*bases, **{name: values[1]})()._meta.variables
 
 
 def test_two_overrides_of_one_property_are_an_error():
@@ -205,7 +205,7 @@ def test_equal_declarations_overrides_and_mixins_are_no_conflict():
 
     wider = type("Wider", (), {"n": Int(0, 5, init=0)})
     model = derive(wider, layer(1), layer(2))()
-    assert (model.size, model.variables["n"].hi, list(model.variables)) == (1, 5, ["n", "seen"])
+    assert (model.size, model._meta.variables["n"].hi, list(model._meta.variables)) == (1, 5, ["n", "seen"])
 
 
 class Timed(Root):

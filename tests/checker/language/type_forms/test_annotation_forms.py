@@ -69,7 +69,7 @@ def peer_type(request, tmp_path):
         (tmp_path / "m.py").write_text(
             MODEL.format(future=request.param, aliases=aliases, spelled=spelled, plain=plain)
         )
-        return find_model(str(tmp_path / "m.py"))().variables["peer"].of
+        return find_model(str(tmp_path / "m.py"))()._meta.variables["peer"].of
 
     return load
 

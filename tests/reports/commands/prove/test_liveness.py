@@ -196,7 +196,7 @@ def test_library_leaves_unnamed_liveness_alone_by_default(models):
 def test_cache_key_depends_on_fairness(models, tmp_path):
     def cache(fairness):
         model = type("Spread", (find_model(f"{models}:Unfair"),), {"fairness": fairness})()
-        return ProofCache(as_build(model, tmp_path), model.model_properties())
+        return ProofCache(as_build(model, tmp_path), model._meta.model_properties())
 
     cached = cache([api.weak("tell")]).read()
     cached.waited = 1.0

@@ -58,7 +58,7 @@ def test_following_the_instructions_loads_the_lemmas(save, model_file, lemma_fil
     usage = re.search("add `(.*?)`", save(model_file, lemma_file))[1]
     Path(model_file).write_text(MODEL.format(usage=usage, lemmas="found"))
     model = find_model(model_file)()
-    [lemma] = model.model_lemmas()
+    [lemma] = model._meta.model_lemmas()
     [start] = model.initial_states()
     assert lemma.predicate(model._interpreter.at(start))
 

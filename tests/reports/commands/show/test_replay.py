@@ -260,12 +260,14 @@ def walk(model, steps, seed):
         state = step.state
         arguments = {name: value_to_data(value) for name, value in step.arguments.items()}
         taken.append(StepData(step.action, arguments, state.to_data()))
-    return Trace(type(model).__name__, model.parameter_values, "run", None, tuple(taken))
+    return Trace(type(model).__name__, model._meta.parameter_values, "run", None, tuple(taken))
 
 
 def kept(model, state):
     """Return the steps from `state` whose targets satisfy all constraints."""
-    return [step for step in model.successors(state) if all(one(model.at(step.state)) for one in model.constraints())]
+    return [
+        step for step in model.successors(state) if all(one(model.at(step.state)) for one in model._meta.constraints())
+    ]
 
 
 def of_another_tool(itf):
@@ -285,8 +287,10 @@ def test_random_walk_replays_directly_and_through_itf(name, seed):
     trace = walk(model, 12, f"{name} {seed}")
     # `consensus` takes only one step.
     assert len(trace.steps) > 1
-    views = [model.at(model.state_from_data(dict(step.state))) for step in trace.steps]
-    fails = any(prop.kind == "invariant" and not prop(view) for prop in model.model_properties() for view in views)
+    views = [model.at(model._interpreter.state_from_data(dict(step.state))) for step in trace.steps]
+    fails = any(
+        prop.kind == "invariant" and not prop(view) for prop in model._meta.model_properties() for view in views
+    )
     for loaded in (trace, trace_from_itf(trace_to_itf(trace)), trace_from_itf(of_another_tool(trace_to_itf(trace)))):
         replay = rerun(model, loaded)
         # Some models deliberately violate an invariant at their default parameters.

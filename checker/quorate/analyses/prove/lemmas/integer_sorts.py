@@ -7,6 +7,7 @@ import copy
 from typing import Any
 
 from quorate.language.collections import Seq
+from quorate.language.construction.resolution import resolve_declarations
 from quorate.language.declarations import Declaration, Int, Resolver
 from quorate.language.model import Model
 from quorate.language.node_declarations import Node
@@ -66,7 +67,7 @@ class SortResolver(Resolver):
 def with_declared_types(model: Model) -> tuple[Model, SortResolver]:
     """Return a copy of a model that uses integer sorts, and its resolver. The copy is only for inspecting types."""
     clone, resolver = copy.copy(model), SortResolver(model)
-    clone._resolve_declarations(resolver)
+    resolve_declarations(clone, resolver)
     return clone, resolver
 
 

@@ -14,6 +14,7 @@ from quorate.analyses.prove.parameterized.validation.samples import BiasedRandom
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import ParameterError
+from quorate.language.construction.resolution import resolve_declarations
 from quorate.language.declarations import Resolver
 from quorate.language.inspection.active_assumptions import satisfies_assumptions
 from quorate.language.model import Model
@@ -115,7 +116,7 @@ def large_instance(model: Model, values: Mapping[str, int]) -> Model | None:
         # Resolving the model as a whole would turn this error into a LoadError.
         for declared in model._declared.values():
             resolver.type(declared)
-        instance._resolve_declarations(resolver)
+        resolve_declarations(instance, resolver)
     except ParameterError:
         return None
     return None if instance._interpreter.unfit_initial_values() else instance
