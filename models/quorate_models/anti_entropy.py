@@ -20,7 +20,7 @@ class AntiEntropy(Model):
     other nodes only if the node never restarts.
     """
 
-    idea = "Gossip and replication"
+    idea = "Gossip"
 
     class Mode(Enum):
         """The direction in which updates travel between caller and callee (section 1.3)."""

@@ -31,7 +31,7 @@ class Cassandra(Model):
     grace period (`is_repaired`), and no request is in progress for that long (`end_grace_period`).
     """
 
-    idea = "Gossip and replication"
+    idea = "Replicated stores"
 
     class Level(Enum):
         """A consistency level."""

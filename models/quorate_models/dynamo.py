@@ -50,7 +50,7 @@ class Dynamo(Model):
     writes=3 has 477,732 states; N=5 with R=3, W=3 and writes=1 has 57,047.
     """
 
-    idea = "Gossip and replication"
+    idea = "Replicated stores"
 
     N = Param(3, minimum=1, maximum=8, doc="replicas of the key")
     R = Param(2, minimum=1, maximum=8, doc="replicas that a read waits for")

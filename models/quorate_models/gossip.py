@@ -22,7 +22,7 @@ class Gossip(Model):
     ResolveDifference. Entries are durable and survive a crash (`--faults crash=1`).
     """
 
-    idea = "Gossip and replication"
+    idea = "Gossip"
 
     class Mode(Enum):
         """The direction in which entries travel between caller and callee (section 1.3)."""

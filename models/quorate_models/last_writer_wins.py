@@ -24,7 +24,7 @@ class LastWriterWins(Model):
     * 2^(replicas - 1))^replicas states. writes=2 with times=5 has 5,929,741 states.
     """
 
-    idea = "Gossip and replication"
+    idea = "Replicated stores"
 
     class Clocks(Enum):
         """The assumption about the replicas' clocks."""

@@ -32,7 +32,7 @@ class Membership(Model):
     Larger: nodes=4 has 2,354,847 states.
     """
 
-    idea = "Gossip and replication"
+    idea = "Gossip"
 
     class Status(Enum):
         """The actual status of a node."""

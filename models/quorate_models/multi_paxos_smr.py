@@ -54,7 +54,7 @@ class MultiPaxosSMR(Model):
     states.
     """
 
-    idea = "Paxos"
+    idea = "TLA+ ports"
 
     replicas = Param(3, minimum=1, maximum=16, doc="replicas; any majority of them is a quorum (Replicas)")
     writes = Param(1, minimum=1, maximum=16, doc="write commands (Writes)")

@@ -41,7 +41,7 @@ class Paxos(Model):
     `values=1, ballots=5` has 115,856,201.
     """
 
-    idea = "Paxos"
+    idea = "TLA+ ports"
 
     acceptors = Param(3, minimum=1, maximum=64, doc="acceptors; any majority of them is a quorum")
     values = Param(2, minimum=1, maximum=64, doc="values that may be proposed")

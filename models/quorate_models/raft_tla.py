@@ -73,7 +73,7 @@ class RaftTla(Model):
     and servers=4 has 187 M (10 GB).
     """
 
-    idea = "Raft"
+    idea = "TLA+ ports"
 
     servers = Param(3, minimum=1, maximum=64, doc="servers in the cluster")
     values = Param(1, minimum=1, maximum=64, doc="different client requests")

@@ -27,7 +27,7 @@ class RingGossip(Model):
     exchange fewer (`fewer=1`). nodes=8 with push has 1,097,149 states.
     """
 
-    idea = "Gossip and replication"
+    idea = "Gossip"
 
     class Mode(Enum):
         """The direction in which updates travel between caller and callee (section 1.3)."""

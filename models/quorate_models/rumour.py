@@ -34,7 +34,7 @@ class RumourMongering(Model):
     nodes=8 with k=5 has 5,764,760 states.
     """
 
-    idea = "Gossip and replication"
+    idea = "Gossip"
 
     class Direction(Enum):
         """The direction in which the rumor travels: from the caller, to the caller, or both (section 1.4)."""
@@ -134,7 +134,7 @@ class BackedUpRumours(RumourMongering):
     A node that receives the update through anti-entropy does not become infective (the conservative choice).
     """
 
-    idea = "Gossip and replication"
+    idea = "Gossip"
 
     properties = [rumour_dies, nobody_forgets, implements_rumours_and_backup, all_are_hot, all_are_told]
     lemmas = [counters_are_below_limit, rumour_has_a_source]

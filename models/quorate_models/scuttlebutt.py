@@ -47,7 +47,7 @@ class Scuttlebutt(Model):
     received, and that every node keeps calling every other node.
     """
 
-    idea = "Gossip and replication"
+    idea = "Gossip"
 
     nodes = Param(2, minimum=1, maximum=8, doc="nodes, one of which owns the state")
     keys = Param(2, minimum=1, maximum=8, doc="keys in the owner's state")

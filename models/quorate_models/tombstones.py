@@ -29,7 +29,7 @@ class Deletion(Model):
     replicas=5 has 212,925 states; replicas=6 has more than fifty million.
     """
 
-    idea = "Gossip and replication"
+    idea = "Replicated stores"
 
     class Entry(Enum):
         """A replica's entry for the item."""

@@ -29,7 +29,7 @@ class VersionVectors(Model):
     writes=3 has 4,851,721 states.
     """
 
-    idea = "Gossip and replication"
+    idea = "Replicated stores"
 
     replicas = Param(3, minimum=1, maximum=4, doc="replicas of the value")
     writes = Param(2, minimum=1, maximum=4, doc="maximum number of writes per replica")

@@ -15,7 +15,7 @@ from quorate_models.paxos import Paxos
 class Consensus(Model):
     """The specification of consensus: at most one value is ever chosen."""
 
-    idea = "Paxos"
+    idea = "TLA+ ports"
 
     values = Param(3, minimum=1, maximum=64, doc="values that may be chosen")
 
@@ -45,7 +45,7 @@ class Voting(Model):
     `ballots=4` has 66,657 states; `ballots=6` has far more.
     """
 
-    idea = "Paxos"
+    idea = "TLA+ ports"
 
     acceptors = Param(3, minimum=1, maximum=64, doc="acceptors; any majority of them is a quorum")
     values = Param(2, minimum=1, maximum=64, doc="values that may be voted for")

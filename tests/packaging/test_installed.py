@@ -131,7 +131,7 @@ def test_entry_point_loads_a_model(name):
 
 @pytest.mark.slow
 def test_the_command_lists_every_shipped_model_from_another_folder(tmp_path):
-    done = quorate("examples", cwd=tmp_path)
+    done = quorate("examples", "--all", cwd=tmp_path)
     assert done.returncode == 0, done.stderr
     assert [name for name in SHIPPED if name not in done.stdout] == []
 

@@ -34,7 +34,7 @@ from quorate import (
 class GossipPaper(Model):
     """Anti-entropy by push, pull or push-pull: messages are delayed, reordered, duplicated or lost."""
 
-    idea = "Gossip and replication"
+    idea = "Gossip"
 
     class Mode(Enum):
         """The three designs of ResolveDifference (section 1.3)."""

@@ -15,6 +15,9 @@ from quorate.language.loading.finder import find_model, installed_model_names
 if TYPE_CHECKING:
     from quorate.language.model import Model
 
+MAX_RECOMMENDED = 4
+"""The number of models that the short list shows for one family."""
+
 
 @dataclass(frozen=True)
 class ShippedModel:
@@ -37,9 +40,10 @@ class ShippedModel:
         return model_kinds().get(self.name)
 
     @property
-    def alternatives(self) -> str:
-        """The other models of its family that can be the better start, or ""."""
-        return str(_catalog()["alternatives"].get(self.name, ""))
+    def job(self) -> str | None:
+        """When to pick the model, or None if the catalog does not recommend it."""
+        jobs: Mapping[str, str] = _catalog()["jobs"]
+        return jobs.get(self.name)
 
 
 @functools.cache
@@ -78,6 +82,11 @@ def group_by_family(models: Sequence[ShippedModel]) -> dict[str, list[ShippedMod
     for item in sorted(models, key=lambda item: (not item.idea, position.get(item.name, len(position)), item.name)):
         families.setdefault(item.idea, []).append(item)
     return families
+
+
+def recommended_models(family: Sequence[ShippedModel]) -> list[ShippedModel]:
+    """Return the models of a family that the short list shows: those with a job, then those of other packages."""
+    return [item for item in family if item.job is not None or item.kind is None][:MAX_RECOMMENDED]
 
 
 def starting_points(models: Sequence[ShippedModel]) -> set[str]:

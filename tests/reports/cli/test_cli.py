@@ -10,15 +10,17 @@ from pathlib import Path
 import pytest
 
 import quorate as library
+from quorate import Model
 from quorate.data.errors import Exit, InternalError, LoadError, UsageError
 from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Holds, Inconclusive
 from quorate.execution.trace_files.load_trace import read_trace
 from quorate.language.loading.finder import installed_model_names
-from quorate_reports.cli.catalog import model_kinds
+from quorate_reports.cli.catalog import ShippedModel, model_kinds
 from quorate_reports.cli.command_table import COMMANDS
 from quorate_reports.cli.error_handling import run_reporting_errors
+from quorate_reports.cli.examples import write_family_list
 from quorate_reports.text.console import TextPage
 
 SHIPPED = set(installed_model_names())
@@ -213,10 +215,38 @@ def test_examples_shows_variants_of_each_model(quorate):
 
 
 @pytest.mark.slow
-def test_examples_names_every_model_on_one_screen(quorate):
-    listing = quorate("examples").out
-    assert len(listing.splitlines()) <= 50
-    assert set(listing.replace(",", " ").split()) >= set(model_kinds())
+def test_examples_recommends_up_to_four_models_of_each_family_on_one_screen(quorate, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+    models = {item["name"]: item for item in json.loads(quorate("examples", "--format", "json").out)["models"]}
+    lines = quorate("examples").out.splitlines()
+    assert len(lines) <= 50
+    # A job that wraps would add a row without a model.
+    shown = dict(line.split(maxsplit=1) for line in lines if line.startswith("  "))
+    assert shown == {name: item["job"] for name, item in models.items() if item["job"]}
+    for idea in {item["idea"] for item in models.values()}:
+        family = [name for name in shown if models[name]["idea"] == idea]
+        assert 1 <= len(family) <= 4, idea
+        assert models[family[0]]["start"]
+
+
+@pytest.mark.slow
+def test_examples_with_all_lists_every_model(quorate):
+    rows = [line.split()[0] for line in quorate("examples", "--all").out.splitlines() if re.match(r"  \S", line)]
+    assert rows == list(model_kinds())
+
+
+def test_examples_lists_the_models_of_other_packages_and_those_that_do_not_load():
+    class Mine(Model):
+        """A model of another package."""
+
+    page = TextPage.in_memory(80)
+    installed = [ShippedModel(f"mine-{number}", Mine) for number in range(5)]
+    write_family_list(page, [*installed, ShippedModel("stale", None, "no module named stale")])
+    assert page.text().splitlines()[:6] == [
+        "Others (1 more)",
+        *(f"  mine-{number}  A model of another package." for number in range(4)),
+        "stale does not load: no module named stale",
+    ]
 
 
 def test_examples_lists_the_broken_variants_of_a_subclass(quorate):
