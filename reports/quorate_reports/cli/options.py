@@ -22,7 +22,7 @@ from quorate.host.files import portable_path
 from quorate.language.loading.fault_budgets import merge_faults, parse_faults
 
 Options = TypeVar("Options")
-MODEL_HELP = "A shipped protocol (raft), a file (my_raft.py, my_raft.py:Raft) or pkg.mod:Class."
+MODEL_HELP = "A shipped protocol (raft-paper), a file (my_raft.py, my_raft.py:Raft) or pkg.mod:Class."
 LIMITS, OUTPUT, ENGINE = "limits", "output", "engine"
 """Help headings that several commands share."""
 

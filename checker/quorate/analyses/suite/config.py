@@ -77,7 +77,7 @@ def find_suite(path: Path | None) -> Path:
     project = Path("pyproject.toml")
     if project.is_file() and "quorate" in read_toml(project).get("tool", {}):
         return project
-    hint = "name a shipped protocol (quorate test raft), or write quorate.toml with a [[check]] for each model"
+    hint = "name a shipped protocol (quorate test raft-paper), or write quorate.toml with a [[check]] for each model"
     raise UsageError("no suite found: no quorate.toml, and no [tool.quorate] in pyproject.toml", hint=hint)
 
 
@@ -169,7 +169,7 @@ def _parse_check(table: Mapping[str, Any], location: str, origin: CheckOrigin) -
     settings = {key: parse_value(key, value, location) for key, value in legacy_config.upgrade_check(table).items()}
     if not settings.get("model"):
         raise UsageError(
-            f"{location}: the model key is missing", hint='write model = "raft", or model = "my_raft.py:Raft"'
+            f"{location}: the model key is missing", hint='write model = "raft-paper", or model = "my_raft.py:Raft"'
         )
     modes = [key for key in ("allow", "forbid", "verdict", "engine") if key in settings]
     is_sequence = "allow" in settings or "forbid" in settings

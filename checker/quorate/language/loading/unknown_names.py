@@ -188,7 +188,7 @@ def _export(name: str) -> Any:
 
 
 def _exists(name: str) -> bool:
-    """Return True if `from quorate import name` finds a public name, a legacy alias or a submodule."""
+    """Return True if `from quorate import name` finds a public name or a submodule."""
     if name in dir(sys.modules[PACKAGE]) or _export(name) is not None:
         return True
     return importlib.util.find_spec(f"{PACKAGE}.{name}") is not None

@@ -23,8 +23,8 @@ from quorate_reports.text.console import WARN, TextPage
 class NewOptions:
     """Write a small model with a bug to find, or an editable copy of a shipped protocol. Nothing is overwritten.
 
-    A copy (quorate new mine --like raft) is a folder with the model, its properties, a suite and its baseline. After
-    an edit, `quorate test` in that folder verifies it again. For your own model (--like lock.py), the suite has
+    A copy (quorate new mine --like raft-paper) is a folder with the model, its properties, a suite and its baseline.
+    After an edit, `quorate test` in that folder verifies it again. For your own model (--like lock.py), the suite has
     searches at nearby sizes, and the proof if it passes.
     """
 
