@@ -1,6 +1,6 @@
 """The JSON Schemas (draft 2020-12) of all of Quorate's JSON output.
 
-Objects allow additional properties. Later releases may add keys but never rename them, so a new report still validates
+Objects allow additional properties. A report of a later release that only adds keys therefore still validates
 against an old schema. The tests forbid additional properties, which ensures that every current key is in its schema.
 """
 
