@@ -36,7 +36,8 @@ class OneEntryPerRequest(Recovery):
 @pytest.mark.full
 def test_a_batch_limit_is_no_stall():
     assert (
-        check(OneEntryPerRequest(servers=2, fault_terms=3, fault_entries=2), strategy="exact").verdict.name == "holds"
+        check(OneEntryPerRequest(servers=2, reads=0, fault_terms=3, fault_entries=2), strategy="exact").verdict.name
+        == "holds"
     )
 
 
@@ -54,5 +55,5 @@ NEIGHBORS = [
 @pytest.mark.parametrize("membership", ["single", "joint"])
 @pytest.mark.parametrize("parameters", NEIGHBORS, ids=str)
 def test_unedited_raft_recovers_just_outside_the_bounds_of_the_suite(membership, parameters):
-    model = Recovery(servers=2, membership=membership, max_log=10, max_term=31, **parameters)
+    model = Recovery(servers=2, membership=membership, max_log=10, max_term=31, **{"reads": 0} | parameters)
     assert check(model, threads=1, strategy="exact").verdict.name == "holds"

@@ -62,7 +62,7 @@ class Protocol(Model):
     learners = Param(False, doc="members that do not vote (4.2.1)")
     snapshots = Param(False, doc="log compaction and InstallSnapshot (5.1)")
     check_quorum = Param(False, doc="an isolated leader steps down (6.2), and a working one is not disrupted (4.2.3)")
-    reads = Param(0, minimum=0, maximum=16, doc="ReadIndex reads (6.4)")
+    reads = Param(1, minimum=0, maximum=16, doc="ReadIndex reads (6.4)")
     pre_vote = Param(False, doc="poll the voters before an election (9.6)")
 
     Role = Role

@@ -22,7 +22,7 @@ class DemandsLongerLog(Progress):
     Source: databendlabs/openraft@a48a3282
     """
 
-    expected = violates(leader_is_elected, found_at={"fault_entries": 2})
+    expected = violates(leader_is_elected, found_at={"fault_entries": 2, "reads": 0})
 
     def is_up_to_date(self, m):
         """Compare the length even if the candidate's last term is higher (violates 3.6.1)."""
@@ -35,7 +35,7 @@ class WaitsAfterRestart(Progress):
     Source: databendlabs/openraft@228077a6
     """
 
-    expected = violates(leader_is_elected, found_at={"async_disk": True, "crashes": 1, "fault_terms": 1})
+    expected = violates(leader_is_elected, found_at={"async_disk": True, "crashes": 1, "fault_terms": 1, "reads": 0})
 
     awaits_leader = Set(Progress.Server, init=set())
 
@@ -60,7 +60,7 @@ class DropsStalePreVote(Progress):
     Source: etcd-io/raft@3c7359d
     """
 
-    expected = violates(leader_is_elected, found_at={"pre_vote": True, "fault_terms": 3})
+    expected = violates(leader_is_elected, found_at={"pre_vote": True, "fault_terms": 3, "reads": 0})
 
     def handle_pre_vote(self, m):
         """A server ignores a pre-vote for a lower term, and answers any other."""
@@ -76,7 +76,14 @@ class ChecksOneHalfOfJointQuorum(Progress):
 
     expected = violates(
         isolated_leader_steps_down,
-        found_at={"servers": 2, "membership": Membership.JOINT, "check_quorum": True, "fault_terms": 1, "max_log": 5},
+        found_at={
+            "servers": 2,
+            "membership": Membership.JOINT,
+            "check_quorum": True,
+            "fault_terms": 1,
+            "max_log": 5,
+            "reads": 0,
+        },
     )
 
     def hears_quorum(self, i):
@@ -94,7 +101,7 @@ class CommitStopsAtOlderTerm(Progress):
     Source: zhebrak/raftos#30
     """
 
-    expected = violates(new_entry_is_committed, found_at={"servers": 2})
+    expected = violates(new_entry_is_committed, found_at={"servers": 2, "reads": 0})
 
     def may_commit(self, i, n):
         """Test the first uncommitted entry instead of entry n (violates 3.6.2)."""
@@ -107,7 +114,7 @@ class NeverStepsBack(Progress):
     Source: the rule of section 3.5
     """
 
-    expected = violates(new_entry_is_committed, found_at={"servers": 2})
+    expected = violates(new_entry_is_committed, found_at={"servers": 2, "reads": 0})
 
     def decrement_next_index(self, i, j, follower_last):
         """Keep nextIndex."""
@@ -119,7 +126,7 @@ class HeartbeatUndoesBacktracking(Progress):
     Source: microsoft/CCF#3723
     """
 
-    expected = violates(new_entry_is_committed, found_at={"servers": 2})
+    expected = violates(new_entry_is_committed, found_at={"servers": 2, "reads": 0})
 
     @action(i=Progress.Server, j=Progress.Server)
     def heartbeat_timer(self, i, j):
@@ -138,7 +145,7 @@ class StaysInSnapshotState(Progress):
     Source: etcd-io/raft#124
     """
 
-    expected = violates(new_entry_is_committed, found_at={"snapshots": True, "fault_terms": 1})
+    expected = violates(new_entry_is_committed, found_at={"snapshots": True, "fault_terms": 1, "reads": 0})
 
     pending_snapshot = Map(Progress.Server, Map(Progress.Server, Progress.Index), init=0)
 
@@ -165,7 +172,7 @@ class RejectsConflictingSnapshot(Progress):
     Source: willemt/raft#118 (WRaft 3 in the SandTable paper)
     """
 
-    expected = violates(new_entry_is_committed, found_at={"snapshots": True, "fault_terms": 2})
+    expected = violates(new_entry_is_committed, found_at={"snapshots": True, "fault_terms": 2, "reads": 0})
 
     def handle_install_snapshot(self, m):
         """A follower applies the consistency check to a snapshot (violates figure 5.3)."""
@@ -179,7 +186,14 @@ class RejectsConflictingSnapshot(Progress):
 
 # -- Membership changes
 
-TWO_SERVERS = {"servers": 2, "membership": Membership.SINGLE, "fault_terms": 1, "fault_entries": 2, "max_log": 6}
+TWO_SERVERS = {
+    "servers": 2,
+    "membership": Membership.SINGLE,
+    "fault_terms": 1,
+    "fault_entries": 2,
+    "max_log": 6,
+    "reads": 0,
+}
 
 
 class RepeatedAddBlocksChanges(Progress):
@@ -236,7 +250,7 @@ class IgnoresUnknownCandidate(Progress):
 
     expected = violates(
         leader_is_elected,
-        found_at={"membership": Membership.SINGLE, "fault_terms": 1, "fault_entries": 2, "max_log": 5},
+        found_at={"membership": Membership.SINGLE, "fault_terms": 1, "fault_entries": 2, "max_log": 5, "reads": 0},
     )
 
     def is_disruptive(self, m):
@@ -253,7 +267,9 @@ class TransferOutlivesLeadership(Progress):
     Source: hashicorp/raft#696
     """
 
-    expected = violates(new_entry_is_committed, found_at={"transfer": True, "check_quorum": True, "fault_terms": 1})
+    expected = violates(
+        new_entry_is_committed, found_at={"transfer": True, "check_quorum": True, "fault_terms": 1, "reads": 0}
+    )
 
     is_transferring = Map(Progress.Server, Bool(), init=False)
 
@@ -278,7 +294,9 @@ class RefusesTransferTarget(Progress):
     Source: etcd-io/raft@36d7d43
     """
 
-    expected = violates(transfer_finishes, found_at={"transfer": True, "check_quorum": True, "fault_terms": 0})
+    expected = violates(
+        transfer_finishes, found_at={"transfer": True, "check_quorum": True, "fault_terms": 0, "reads": 0}
+    )
 
     def is_disruptive(self, m):
         """Ignore the permission to disrupt the leader (violates 4.2.3)."""

@@ -15,7 +15,7 @@ class CountsOldVotes(RaftFull):
     Source: xnnyygn/xraft#33 and andreev-io/little-raft#44
     """
 
-    expected = violates(election_safety, found_at={"max_log": 0, "duplication": False})
+    expected = violates(election_safety, found_at={"max_log": 0, "duplication": False, "reads": 0})
 
     def handle_request_vote_reply(self, m):
         """Count a vote without comparing its term."""
@@ -32,7 +32,7 @@ class CountsVotesTwice(RaftFull):
     Source: dissertation, 3.4
     """
 
-    expected = violates(election_safety, found_at={"servers": 4, "max_term": 1, "max_log": 0, "late": 0})
+    expected = violates(election_safety, found_at={"servers": 4, "max_term": 1, "max_log": 0, "late": 0, "reads": 0})
 
     tally = Map(RaftFull.Server, Int(0, RaftFull.servers), init=0)
 
@@ -56,7 +56,7 @@ class OldLeaderLowersTerm(RaftFull):
     Source: vesoft-inc/nebula#2405
     """
 
-    expected = violates(election_safety, found_at={"max_log": 0, "late": 0})
+    expected = violates(election_safety, found_at={"max_log": 0, "late": 0, "reads": 0})
 
     followed_term = Map(RaftFull.Server, RaftFull.Term, init=0)
 
@@ -75,7 +75,9 @@ class CountsPreVotes(RaftFull):
     Source: dissertation, 9.6
     """
 
-    expected = violates(election_safety, found_at={"pre_vote": True, "max_term": 1, "max_log": 0, "duplication": False})
+    expected = violates(
+        election_safety, found_at={"pre_vote": True, "max_term": 1, "max_log": 0, "duplication": False, "reads": 0}
+    )
 
     def handle_pre_vote_reply(self, m):
         """Count a pre-vote even after the election has started."""
@@ -91,7 +93,7 @@ class PreCandidateForgetsVote(RaftFull):
     Source: dissertation, 3.4 and 9.6
     """
 
-    expected = violates(election_safety, found_at={"pre_vote": True, "max_log": 0, "late": 0})
+    expected = violates(election_safety, found_at={"pre_vote": True, "max_log": 0, "late": 0, "reads": 0})
 
     def follow(self, m):
         """Also clear a pre-candidate's vote."""
@@ -108,7 +110,7 @@ class LeaderGrantsPreVote(Rules):
 
     expected = violates(
         "a pre-vote needs an up-to-date log, and a voter without a leader",
-        found_at={"pre_vote": True, "max_log": 0, "late": 0},
+        found_at={"pre_vote": True, "max_log": 0, "late": 0, "reads": 0},
     )
 
     def has_leader(self, j):

@@ -9,8 +9,8 @@ from quorate_models.raft_full.model import RaftFull
 from quorate_models.raft_full.protocol import Membership
 from quorate_models.raft_full.rules import Rules
 
-SINGLE = {"membership": Membership.SINGLE, "late": 0}
-JOINT = {"membership": Membership.JOINT, "late": 0}
+SINGLE = {"membership": Membership.SINGLE, "late": 0, "reads": 0}
+JOINT = {"membership": Membership.JOINT, "late": 0, "reads": 0}
 
 
 class ChangesBeforeItCommits(RaftFull):

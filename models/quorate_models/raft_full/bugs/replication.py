@@ -16,7 +16,7 @@ class MatchIndexGoesBack(Rules):
     Source: bakwc/PySyncObj#167 and zhebrak/raftos#25
     """
 
-    expected = violates(match_index_monotone, found_at={"servers": 2, "max_term": 1, "duplication": False})
+    expected = violates(match_index_monotone, found_at={"servers": 2, "max_term": 1, "duplication": False, "reads": 0})
 
     def advance_match_index(self, i, j, n):
         """Assign the index without comparing it."""
@@ -30,7 +30,7 @@ class MatchesOwnLog(RaftFull):
     Source: dissertation, figure 3.1
     """
 
-    expected = violates(no_acknowledged_write_lost, found_at={"max_term": 1, "late": 0})
+    expected = violates(no_acknowledged_write_lost, found_at={"max_term": 1, "late": 0, "reads": 0})
 
     def advance_match_index(self, i, j, n):
         """Use the leader's last index instead of the acknowledged one."""
@@ -47,7 +47,7 @@ class TrustsOldAcks(Rules):
 
     expected = violates(
         "only a success of the current term raises matchIndex",
-        found_at={"servers": 2, "max_term": 3, "duplication": False},
+        found_at={"servers": 2, "max_term": 3, "duplication": False, "reads": 0},
     )
 
     def is_current(self, m, role):
@@ -63,7 +63,7 @@ class RollsBackWithoutConflict(RaftFull):
     Source: microsoft/CCF#5991
     """
 
-    expected = violates(no_acknowledged_write_lost, found_at={"max_term": 1, "duplication": False})
+    expected = violates(no_acknowledged_write_lost, found_at={"max_term": 1, "duplication": False, "reads": 0})
 
     def append_new_entries(self, m):
         """Replace the suffix even if the log has all the entries."""
@@ -76,7 +76,7 @@ class AppendsAfterSteppingDown(RaftFull):
     Source: camunda/camunda#5360
     """
 
-    expected = violates(log_matching, found_at={"servers": 2, "late": 0})
+    expected = violates(log_matching, found_at={"servers": 2, "late": 0, "reads": 0})
 
     was_deposed = Map(RaftFull.Server, Bool(), init=False)
 
@@ -101,7 +101,7 @@ class CommitsOlderTerms(RaftFull):
     Source: dissertation, figure 3.7
     """
 
-    expected = violates(leader_completeness, found_at={"max_term": 4, "late": 0})
+    expected = violates(leader_completeness, found_at={"max_term": 4, "late": 0, "reads": 0})
 
     def may_commit(self, i, n):
         """Ignore the entry's term."""

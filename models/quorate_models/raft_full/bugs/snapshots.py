@@ -16,7 +16,7 @@ class AppendsCompactedEntriesAgain(RaftFull):
     Source: willemt/raft#118, first bug
     """
 
-    expected = violates(log_matching, found_at={"snapshots": True, "max_term": 1, "max_log": 2, "late": 0})
+    expected = violates(log_matching, found_at={"snapshots": True, "max_term": 1, "max_log": 2, "late": 0, "reads": 0})
 
     def handle_append_entries(self, m):
         """Assume that a request for the start of the log continues the snapshot."""
@@ -37,7 +37,7 @@ class MissingEntriesMatch(RaftFull):
     Source: etcd-io/raft@76f1249
     """
 
-    expected = violates(state_machine_safety, found_at={"snapshots": True, "max_log": 2, "late": 0})
+    expected = violates(state_machine_safety, found_at={"snapshots": True, "max_log": 2, "late": 0, "reads": 0})
 
     def append_entries(self, i, j, last):
         """Send a heartbeat even if the entry at prevLogIndex is compacted."""
@@ -71,7 +71,7 @@ class SnapshotKeepsConflicts(RaftFull):
     Source: databendlabs/openraft@674e78aa
     """
 
-    expected = violates(log_matching, found_at={"snapshots": True, "max_log": 2, "late": 0})
+    expected = violates(log_matching, found_at={"snapshots": True, "max_log": 2, "late": 0, "reads": 0})
 
     def restore_snapshot(self, m):
         """Replace only the entries that the snapshot covers."""
@@ -86,7 +86,8 @@ class SnapshotDropsSuffix(RaftFull):
     """
 
     expected = violates(
-        no_acknowledged_write_lost, found_at={"snapshots": True, "max_term": 1, "max_log": 2, "duplication": False}
+        no_acknowledged_write_lost,
+        found_at={"snapshots": True, "max_term": 1, "max_log": 2, "duplication": False, "reads": 0},
     )
 
     def restore_snapshot(self, m):
@@ -101,7 +102,9 @@ class InstallsOldSnapshot(Rules):
     Source: dissertation, 5.1
     """
 
-    expected = violates(commit_index_monotone, found_at={"snapshots": True, "max_term": 1, "max_log": 2, "late": 0})
+    expected = violates(
+        commit_index_monotone, found_at={"snapshots": True, "max_term": 1, "max_log": 2, "late": 0, "reads": 0}
+    )
 
     def is_new_snapshot(self, m):
         """Compare with the follower's snapshot instead of its commit index."""

@@ -7,7 +7,7 @@ from quorate_invariants.raft_full.safety import election_safety, no_acknowledged
 from quorate_models.raft_full.model import RaftFull
 from quorate_models.raft_full.protocol import Membership
 
-DISK = {"async_disk": True, "max_term": 1, "late": 0}
+DISK = {"async_disk": True, "max_term": 1, "late": 0, "reads": 0}
 
 
 class VotesBeforeSync(RaftFull):
