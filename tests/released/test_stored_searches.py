@@ -4,6 +4,7 @@ Each `searches/format_N` folder was written by a release that stopped at depth 8
 changing a comment in the checker made every stored search unreadable.
 """
 
+import json
 import shutil
 from functools import partial
 from pathlib import Path
@@ -41,6 +42,8 @@ def test_stored_search_resumes(stored, tmp_path):
     levels = list(stored.glob("level-*"))
     assert len(levels) == 8
     assert all((folder / path.name).read_bytes() == path.read_bytes() for path in levels)
+    assert json.loads((folder / "search.json").read_text())["format"] == FORMAT_VERSION
+    assert quorate.check(model, store=folder, resume=True).levels == fresh.levels
 
 
 EDITS = {

@@ -1,6 +1,6 @@
 """Support for the files that earlier releases stored.
 
-The readers of old formats, which only a major release may remove, are beside the current ones: `format_1.py` and
-`old_fingerprints.py` in `disk_search/`, `legacy_config.py` and `definitions/version_5.py` in `suite/`, and
-`execution/trace_files/legacy_traces.py`.
+Only `corrections` concerns current files. The other modules are imported only to open an older file, like the readers
+of old formats beside the current ones: `format_1.py`, `old_fingerprints.py` and `revalidation.py` in `disk_search/`,
+and `legacy_config.py`, `definitions/version_5.py` and `definitions/version_7.py` in `suite/`.
 """

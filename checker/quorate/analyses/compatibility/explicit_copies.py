@@ -1,4 +1,4 @@
-"""The explicit copies in the shipped models, which stored fingerprints omit.
+"""The explicit copies in the shipped models, which searches up to format 5 and baselines up to version 7 omit.
 
 Releases up to 1.3.0 shipped these statements without the copy, and compiled code made it anyway. Omitting it keeps the
 stored searches and baselines of those releases valid. Quote no further model source here.
@@ -8,14 +8,11 @@ from __future__ import annotations
 
 import ast
 import copy
-from collections.abc import Container, Iterable
-from dataclasses import replace
+from collections.abc import Container
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.compatibility.raft_paper import is_history_subclass, with_released_loops
-from quorate.compiler.fingerprint import Fingerprinter
-from quorate.compiler.source import SourceFunction
+from quorate.analyses.compatibility.raft_paper import with_released_loops
 from quorate.language.collections import Map, Set
 from quorate.language.runtime.references import name_bindings, source_name, written_objects
 
@@ -34,18 +31,6 @@ IMPLICIT_FORMS = {
     },
 }
 """For the name of a method, its statements with a copy, and each of them without the copy."""
-
-
-class ResumeFingerprinter(Fingerprinter):
-    """The fingerprinter of stored searches, whose keys outlive a release."""
-
-    def _classes(self) -> Iterable[type]:
-        return [base for base in super()._classes() if self.model._keeps_history or not is_history_subclass(base)]
-
-    def _source(self, function: FunctionType) -> SourceFunction:
-        source = super()._source(function)
-        tree = released_form(function, source.tree, type(self.model))
-        return source if tree is source.tree else replace(source, tree=tree)
 
 
 def released_form(function: FunctionType, tree: ast.FunctionDef, model_class: Any) -> ast.FunctionDef:

@@ -1,4 +1,4 @@
-"""`raft-paper` as release 1.5.0 had it, which is the form that stored searches and baselines record.
+"""`raft-paper` as release 1.5.0 had it, and as searches up to format 5 and baselines up to version 7 record it.
 
 For its proof, two loops were rewritten, and a subclass with history variables was added. Neither changes a step.
 """

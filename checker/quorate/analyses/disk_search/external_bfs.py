@@ -71,7 +71,7 @@ class ExternalBFS(StoredLevels):
     def run(self) -> None:
         """Start or resume the search. It ends and raises like `BreadthFirstSearch.run`, and may also raise OSError, or
         UsageError if an earlier release stored a wrong result."""
-        if self.folder.is_resumed:
+        if self.folder.has_old_format:
             self._revalidate(self.folder.revalidate_from)
         try:
             while not self.checkpoint.is_over:
@@ -91,15 +91,13 @@ class ExternalBFS(StoredLevels):
             self._save_checkpoint()
 
     def _revalidate(self, first_level: int | None) -> None:
-        """Check the stored symmetry, and any levels from `first_level`. This too can resume after any level."""
-        # Few searches get here, so the module is imported lazily.
+        """Check an older search's symmetry, and any levels from `first_level`. This too can resume after any level."""
         from quorate.analyses.disk_search.revalidation import revalidate_level, revalidate_symmetry
 
         try:
             revalidate_symmetry(self, Deadline(None, self.interrupted))
-            if first_level is None:
-                return
-            for level in range(first_level, len(self.checkpoint.levels)):
+            levels = () if first_level is None else range(first_level, len(self.checkpoint.levels))
+            for level in levels:
                 self._check_limits()
                 self._optimize_if_long()
                 revalidate_level(self, level)
@@ -110,7 +108,7 @@ class ExternalBFS(StoredLevels):
             # The stored findings may be wrong, so the result omits them. They remain in the folder.
             self.checkpoint = replace(self.checkpoint, violations=[], witnesses={})
             raise
-        self.folder.record_revalidation(next_level=None)
+        self.folder.finish_migration()
 
     def _optimize_if_long(self) -> None:
         """Switch to optimized machine code once the search has run long enough to pay for compiling it."""

@@ -1,4 +1,4 @@
-"""The source fingerprints of search directories of formats 2 and 3.
+"""The source fingerprints of search directories of formats 2 to 5.
 
 Such a directory is compared using the method that wrote it, and is then upgraded to the current fingerprints.
 """
@@ -12,8 +12,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.compatibility.explicit_copies import ResumeFingerprinter
-from quorate.compiler.fingerprint import DependencyClosure
+from quorate.analyses.compatibility.explicit_copies import released_form
+from quorate.analyses.compatibility.raft_paper import is_history_subclass
+from quorate.compiler.fingerprint import DependencyClosure, Fingerprinter
 from quorate.compiler.source import SourceFunction
 from quorate.language.actions import Action
 from quorate.language.model import Model
@@ -26,11 +27,23 @@ _HOOKS = {
     "commit_up_to": (["self", "i", "n"], "self.commit_index[i] = n"),
     "replace_log": (["self", "j", "entries"], "self.log[j] = entries"),
 }
-"""The methods of the shipped Raft that its callers spelled out when these formats were written, each with its
+"""The methods of the shipped Raft that its callers spelled out when formats 2 and 3 were written, each with its
 parameters and body. Each body evaluates every parameter once, so inlining it does not change behavior."""
 
 
-class Format3Fingerprints(ResumeFingerprinter):
+class Format5Fingerprints(Fingerprinter):
+    """The fingerprints of formats 4 and 5, which cover the shipped models as earlier releases had them."""
+
+    def _classes(self) -> Iterable[type]:
+        return [base for base in super()._classes() if self.model._keeps_history or not is_history_subclass(base)]
+
+    def _source(self, function: FunctionType) -> SourceFunction:
+        source = super()._source(function)
+        tree = released_form(function, source.tree, type(self.model))
+        return source if tree is source.tree else dataclasses.replace(source, tree=tree)
+
+
+class Format3Fingerprints(Format5Fingerprints):
     """Fingerprints that also cover the names in a function's decorators and annotations."""
 
     def _nodes(self, source: SourceFunction) -> Iterable[ast.AST]:
@@ -137,7 +150,7 @@ def _is_milestone(decorator: ast.expr) -> bool:
     return False
 
 
-OLD_FINGERPRINTS: dict[int, tuple[type[ResumeFingerprinter], ...]] = {
+OLD_FINGERPRINTS: dict[int, tuple[type[Fingerprinter], ...]] = {
     2: (Format2Fingerprints, Format2WithoutHooks),
     3: (Format3Fingerprints, Format3WithoutHooks, Format3WithoutMilestones, Format3WithoutMilestonesOrHooks),
 }

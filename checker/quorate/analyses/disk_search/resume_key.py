@@ -8,17 +8,27 @@ that concern the model.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from quorate.analyses.compatibility.corrections import correction_names
-from quorate.analyses.compatibility.explicit_copies import ResumeFingerprinter
 from quorate.codegen.packing.layout import state_layout
 from quorate.compiler import ir
-from quorate.compiler.fingerprint import canonical_type
+from quorate.compiler.fingerprint import Fingerprinter, canonical_type
 from quorate.language.capacity_bounds import capacity_bounds
 from quorate.language.model import Model
+from quorate.language.params import Param
 from quorate.language.properties.base import Property
+
+
+class ResumeFingerprinter(Fingerprinter):
+    """The fingerprints of the current format. They cover the value of a parameter, but not its default."""
+
+    def _model_attributes(self, name: str) -> Iterator[tuple[str, Any]]:
+        definitions = list(super()._model_attributes(name))
+        # A subclass redeclares a parameter to change its default. All these declarations have the same value.
+        is_parameter = all(isinstance(value, Param) and value.name == name for _, value in definitions)
+        return iter(definitions[:1] if is_parameter else definitions)
 
 
 def compute_resume_key(
@@ -26,7 +36,7 @@ def compute_resume_key(
     system: ir.System,
     chosen: Sequence[Property],
     options: dict[str, bool],
-    method: type[ResumeFingerprinter] = ResumeFingerprinter,
+    method: type[Fingerprinter] = ResumeFingerprinter,
 ) -> dict[str, Any]:
     """Return the JSON resume key for a search of the `chosen` properties. A `Checkpoint` numbers actions and properties
     by their positions in this key."""

@@ -1,6 +1,6 @@
 """Revalidation of a stored search, for wrong results of earlier releases that the resume key does not show.
 
-Releases up to 1.3.0 accepted some asymmetric code as symmetric, so every resumed search proves its symmetry again.
+Releases up to 1.3.0 accepted some asymmetric code as symmetric, so an older search proves its symmetry again.
 Releases before 1.2.0 also missed some runtime errors. Only the stored states show whether such an error occurs: most
 transactions contain a statement that could raise one.
 """

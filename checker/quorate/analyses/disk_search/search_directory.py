@@ -1,6 +1,6 @@
 """The directory of a disk search: its metadata, checkpoint and state files.
 
-`search.json` holds the format version, the resume key, the symmetric node types and the progress of revalidation.
+`search.json` holds the format version, the resume key and the symmetric node types.
 `levels.json` holds the latest `Checkpoint`. The other files hold states.
 """
 
@@ -15,19 +15,21 @@ from pathlib import Path
 from typing import Any, Self, TypeAlias
 
 from quorate.analyses.compatibility.corrections import CORRECTIONS
-from quorate.analyses.compatibility.explicit_copies import ResumeFingerprinter
 from quorate.analyses.disk_search.checkpoint import Checkpoint, CheckpointCodec
 from quorate.analyses.disk_search.key_mismatch import describe_mismatch
 from quorate.analyses.disk_search.lock import LOCK_FILE, DirectoryLock
-from quorate.analyses.disk_search.old_fingerprints import OLD_FINGERPRINTS
+from quorate.analyses.disk_search.resume_key import ResumeFingerprinter
+from quorate.compiler.fingerprint import Fingerprinter
 from quorate.data.errors import QuorateError, UsageError
 from quorate.host.files import discard_file, replace_file, sync_to_disk
 
-FORMAT_VERSION = 5
+FORMAT_VERSION = 6
 """The current format. `format_1` (which stored no version number) and `old_fingerprints` read the older ones."""
 UNVALIDATED_FORMAT = 4
-"""The format to which older searches are migrated. It differs from format 5 only in that it needs `revalidation`."""
-ResumeKeyFactory: TypeAlias = Callable[[type[ResumeFingerprinter]], dict[str, Any]]
+"""The format to which formats 1 to 3 are converted. All its levels need `revalidation`."""
+PARTLY_VALIDATED_FORMAT = 5
+"""The format with the same resume key that records the progress of `revalidation`."""
+ResumeKeyFactory: TypeAlias = Callable[[type[Fingerprinter]], dict[str, Any]]
 METADATA_FILE, CHECKPOINT_FILE = "search.json", "levels.json"
 _DATA_FILE_PREFIXES = ("level-", "run-", "old-", "model-")
 """The name prefixes of the files that a search creates and may delete."""
@@ -60,7 +62,6 @@ class SearchDirectory:
         except BaseException:
             self.close()
             raise
-        self.is_resumed = self.metadata is not None
 
     def _reject_foreign_files(self) -> None:
         """Raise UsageError if the directory is neither empty nor marked as a search directory by its lock file."""
@@ -69,7 +70,7 @@ class SearchDirectory:
             raise UsageError(f"--store {self.path}: the folder contains unrelated files", hint="name a new folder")
 
     def _load_metadata(self, resume: bool) -> dict[str, Any] | None:
-        """Validate and return the stored metadata, migrating older formats. Return None if no search was started."""
+        """Validate and return the stored metadata. Return None if no search was started."""
         meta = read_json(self.path / METADATA_FILE)
         if meta is None:
             return None
@@ -79,30 +80,41 @@ class SearchDirectory:
                 f"--store {self.path}: a newer version of Quorate began this search (format {version})",
                 hint="resume with that version, or name a new folder",
             )
-        if version == 1:
-            from quorate.analyses.disk_search.format_1 import Format1Reader
-
-            legacy = Format1Reader(self.path, meta, self.resume_key, self.codec.system)
-            self._require_resumable(legacy.describe_mismatch(), resume)
-            if (checkpoint := legacy.read_checkpoint()) is not None:
-                self.write_json(CHECKPOINT_FILE, checkpoint)
-            meta = {"format": UNVALIDATED_FORMAT, **self.resume_key, "symmetric": legacy.read_symmetric_types()}
-            self.write_json(METADATA_FILE, meta)
-            legacy.remove_legacy_files()
-        elif version in OLD_FINGERPRINTS:
-            self._require_resumable(self._describe_old_mismatch(meta, version), resume)
-            meta = {**meta, **self.resume_key, "format": UNVALIDATED_FORMAT}
-            self.write_json(METADATA_FILE, meta)
+        if version < FORMAT_VERSION:
+            return self._load_old_metadata(meta, version, resume)
         self._require_resumable(describe_mismatch(meta, self.resume_key), resume)
         return meta
 
-    def _describe_old_mismatch(self, meta: dict[str, Any], version: int) -> str | None:
+    def _load_old_metadata(self, meta: dict[str, Any], version: int, resume: bool) -> dict[str, Any]:
+        """Validate the metadata of an older format, and return it in format 4 or 5. `finish_migration` follows."""
+        from quorate.analyses.disk_search.old_fingerprints import OLD_FINGERPRINTS, Format5Fingerprints
+
+        key = self.make_key(Format5Fingerprints)
+        if version == 1:
+            from quorate.analyses.disk_search.format_1 import Format1Reader
+
+            legacy = Format1Reader(self.path, meta, key, self.codec.system)
+            self._require_resumable(legacy.describe_mismatch(), resume)
+            if (checkpoint := legacy.read_checkpoint()) is not None:
+                self.write_json(CHECKPOINT_FILE, checkpoint)
+            meta = {"format": UNVALIDATED_FORMAT, **key, "symmetric": legacy.read_symmetric_types()}
+            self.write_json(METADATA_FILE, meta)
+            legacy.remove_legacy_files()
+        elif version in OLD_FINGERPRINTS:
+            self._require_resumable(self._describe_old_mismatch(meta, OLD_FINGERPRINTS[version]), resume)
+            meta = {**meta, **key, "format": UNVALIDATED_FORMAT}
+            self.write_json(METADATA_FILE, meta)
+        self._require_resumable(describe_mismatch(meta, key), resume)
+        return meta
+
+    def _describe_old_mismatch(self, meta: dict[str, Any], methods: Iterable[type[Fingerprinter]]) -> str | None:
         """Compare the metadata of format 2 or 3 with the key that its release would compute for the model."""
+        version = meta["format"]
         # These formats list no corrections. Version 1.0.0 wrote format 3, and had the corrections of 0.1.0.
         known = [correction.name for correction in CORRECTIONS if version == 3 and correction.after == "0.1.0"]
         stored = {**meta, "corrections": known}
         first_mismatch = None
-        for method in OLD_FINGERPRINTS[version]:
+        for method in methods:
             mismatch = describe_mismatch(stored, self.make_key(method), is_before_1_0=version == 2)
             if mismatch is None:
                 return None
@@ -119,25 +131,34 @@ class SearchDirectory:
             )
 
     def write_metadata(self, symmetric: list[str]) -> None:
-        """Record the resume key and the symmetric node types of a new search."""
-        self.metadata = {"format": FORMAT_VERSION, **self.resume_key, "symmetric": symmetric, "revalidate_from": None}
+        """Record the resume key and the symmetric node types in the current format."""
+        self.metadata = {"format": FORMAT_VERSION, **self.resume_key, "symmetric": symmetric}
         self.write_json(METADATA_FILE, self.metadata)
 
     @property
+    def has_old_format(self) -> bool:
+        return self.metadata is not None and self.metadata["format"] < FORMAT_VERSION
+
+    @property
     def revalidate_from(self) -> int | None:
-        """The first level that needs revalidation, or None if the whole search is valid."""
+        """The first level that needs revalidation, or None if all levels are valid."""
         if self.metadata is None:
             return None
         if self.metadata["format"] == UNVALIDATED_FORMAT:
             return 0
-        level: int | None = self.metadata["revalidate_from"]
+        level: int | None = self.metadata["revalidate_from"] if self.has_old_format else None
         return level
 
-    def record_revalidation(self, *, next_level: int | None) -> None:
-        """Set `revalidate_from`. The new format number prevents an earlier release from adding levels."""
+    def record_revalidation(self, *, next_level: int) -> None:
+        """Set `revalidate_from`. Format 5 prevents the releases that missed errors from adding levels."""
         assert self.metadata is not None
-        self.metadata = {**self.metadata, "format": FORMAT_VERSION, "revalidate_from": next_level}
+        self.metadata = {**self.metadata, "format": PARTLY_VALIDATED_FORMAT, "revalidate_from": next_level}
         self.write_json(METADATA_FILE, self.metadata)
+
+    def finish_migration(self) -> None:
+        """Give a revalidated search the current format and resume key."""
+        assert self.metadata is not None
+        self.write_metadata(self.metadata["symmetric"])
 
     def load_checkpoint(self) -> Checkpoint | None:
         data = read_json(self.path / CHECKPOINT_FILE)

@@ -114,7 +114,7 @@ class _BaseReview:
                 self.gained += [f'the check "{check.label}" is new'] if is_known else []
                 continue
             new = claims_record(outcomes[check.name], old) if check.name in outcomes else find_record(check, working)
-            if new is not None and old.claims is not None and old.has_version_5_claims != new.has_version_5_claims:
+            if new is not None and not _has_comparable_fingerprints(old, new):
                 self.notes.append(f"{too_old} the claims of checks that failed or did not run")
                 continue
             edits = self.edits.get(check.name, NO_FINDINGS) if check.name in outcomes else NO_FINDINGS
@@ -162,8 +162,9 @@ class _BaseReview:
                 and not _is_covering(outcome)
                 and self.previous.is_users_model(outcome.check)
             ):
-                code = CodeComparison("", record, claims_record(outcome, CheckRecord()))
-                if not code.is_unchanged and (record.code is not None or self.previous.has_edits(outcome.check)):
+                code = CodeComparison("", record, claims_record(outcome, record))
+                is_edited = self.previous.has_edits(outcome.check) if record.code is None else not code.is_unchanged
+                if is_edited:
                     edited.setdefault(outcome.check.spec, []).append(compared)
         deadline = Deadline(COMPARISON_SECONDS, self.interrupted, time.process_time)
         for spec, group in edited.items() if with_steps else ():
@@ -176,6 +177,12 @@ class _BaseReview:
                 difference, _ = compare_steps(smallest, self.previous, deadline)
                 if not difference.same:
                     self.changed.append(replace(smallest, differences=("the steps changed, but not their number",)))
+
+
+def _has_comparable_fingerprints(old: CheckRecord, new: CheckRecord) -> bool:
+    """Return False if two records may differ only because their versions do."""
+    is_equal = (old.claims, old.code) == (new.claims, new.code)
+    return old.claims is None or is_equal or old.fingerprint_version == new.fingerprint_version
 
 
 def _is_covering(outcome: CheckOutcome) -> bool:

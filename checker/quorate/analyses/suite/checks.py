@@ -33,7 +33,8 @@ class CheckOrigin:
     """The properties that get their own row in the summary: all, if it is empty."""
     notes: SuiteNotes = field(default_factory=SuiteNotes)
     has_baseline: bool = False
-    needs_version_5_claims: bool = field(default=False, compare=False)
+    older_versions: tuple[int, ...] = field(default=(), compare=False)
+    """The earlier kinds of fingerprints that the check must compute too, because a record of it has them."""
 
 
 @dataclass(frozen=True)

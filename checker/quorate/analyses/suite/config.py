@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.suite import legacy_config
 from quorate.analyses.suite.checks import (
     CheckOrigin,
     ProofCheck,
@@ -166,7 +165,12 @@ def require_list(path: Path, value: Any, item_type: type, message: str) -> list[
 
 
 def _parse_check(table: Mapping[str, Any], location: str, origin: CheckOrigin) -> SuiteCheck:
-    settings = {key: parse_value(key, value, location) for key, value in legacy_config.upgrade_check(table).items()}
+    # In the first release, this key was a number of states.
+    if isinstance(table.get("trace"), int):
+        from quorate.analyses.suite.legacy_config import upgrade_check
+
+        table = upgrade_check(table)
+    settings = {key: parse_value(key, value, location) for key, value in table.items()}
     if not settings.get("model"):
         raise UsageError(
             f"{location}: the model key is missing", hint='write model = "raft-paper", or model = "my_raft.py:Raft"'

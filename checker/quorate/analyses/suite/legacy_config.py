@@ -9,9 +9,6 @@ import shlex
 from collections.abc import Mapping
 from typing import Any
 
-VERSION = 2
-"""The baseline format version of the first release."""
-
 
 def upgrade_check(check: Mapping[str, Any]) -> Mapping[str, Any]:
     """Replace a check's legacy `trace` key, a number of states, with the equivalent `steps`."""

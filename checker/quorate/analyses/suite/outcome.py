@@ -92,9 +92,9 @@ class CheckOutcome:
     result: CheckResult | ProofResult | SequenceResult | None = None
     model: ModelFacts | None = None
     claims: tuple[SuiteClaim, ...] = ()
-    version_5_claims: tuple[SuiteClaim, ...] | None = None
-    """The claims with the fingerprints of that baseline version, if the run compares with one."""
     code: StepCode = field(default_factory=StepCode)
+    older_fingerprints: Mapping[int, tuple[tuple[SuiteClaim, ...], StepCode | None]] = field(default_factory=dict)
+    """The claims and the code in each of the check's `older_versions`."""
     renamed_actions: tuple[tuple[str, str], ...] = ()
     counts: BaselineCounts | None = None
     counterexample: Trace | None = None

@@ -9,7 +9,13 @@ from pathlib import Path
 from typing import Literal
 
 from quorate.analyses.suite.answer import SuiteAnswer
-from quorate.analyses.suite.baseline.lock_file import FIRST_VERSION_WITH_CLAIMS, Baseline, CheckRecord, read_baseline
+from quorate.analyses.suite.baseline.lock_file import (
+    FIRST_VERSION_WITH_CLAIMS,
+    VERSION,
+    Baseline,
+    CheckRecord,
+    read_baseline,
+)
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claim import LostClaim
 from quorate.analyses.suite.claims.comparison import (
@@ -62,11 +68,11 @@ class SuiteBaselines:
         return check.name in self.by_suite[check.origin.suite].records
 
     def with_needed_claims(self, check: SuiteCheck, base: Mapping[str, CheckRecord]) -> SuiteCheck:
-        """Make a check compute the fingerprints of version 5 too, if its own record or that of the `base` has them."""
+        """Make a check compute older fingerprints too, if its own record or that of the `base` has them."""
         baseline = self.by_suite[check.origin.suite]
         records = (find_record(check, records) for records in (baseline.records, baseline.conflicts, base))
-        is_needed = any(record is not None and record.has_version_5_claims for record in records)
-        return replace(check, origin=replace(check.origin, needs_version_5_claims=is_needed))
+        versions = {record.fingerprint_version for record in records if record is not None} - {VERSION}
+        return replace(check, origin=replace(check.origin, older_versions=tuple(sorted(versions))))
 
     def compare(self, outcome: CheckOutcome) -> CheckOutcome:
         """Add the differences from a check's record to its outcome."""
@@ -168,7 +174,7 @@ class SuiteBaselines:
                 record.claims is None for record in baseline.records.values()
             ):
                 yield f"{suite.lock} is too old to detect lost claims; `quorate test --update --all` upgrades it"
-            elif any(record.has_version_5_claims for record in baseline.records.values()):
+            elif any(record.fingerprint_version == 5 for record in baseline.records.values()):
                 yield f"{suite.lock} is too old to detect every lost claim; `quorate test --update --all` upgrades it"
             yield from (
                 f"{check.label} does not load, so no record can be removed"

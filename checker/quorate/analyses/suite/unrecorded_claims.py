@@ -11,9 +11,10 @@ from dataclasses import replace
 from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.checks import CheckOrigin, PropertyCheck
 from quorate.analyses.suite.claim import StepCode, rule_of
+from quorate.analyses.suite.claims.comparison import claims_record
 from quorate.analyses.suite.config import Suite, read_suite
 from quorate.analyses.suite.definitions.catalog import property_fingerprints
-from quorate.analyses.suite.definitions.steps import StepSource
+from quorate.analyses.suite.definitions.versions import step_source
 from quorate.analyses.suite.model_facts import describe_model
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.preparation import prepare_suite
@@ -40,9 +41,12 @@ def declared_checks(suite: Suite, revision: GitRevision) -> dict[str, CheckRecor
 
 def unrecorded_claims(outcome: CheckOutcome, old: Model, record: CheckRecord) -> CheckRecord:
     """Return the claims of a passing check about the `old` version of its model that its `record` lacks."""
-    source = StepSource.shared(old)
+    # The result needs `code`, which the fingerprints of version 5 lack.
+    new = claims_record(outcome, CheckRecord() if record.code is None else record)
+    assert new.claims
+    source = step_source(old, new.fingerprint_version)
     recorded = [claim.subject for claim in record.claims or ()]
-    current = {claim.subject.name: claim for claim in outcome.claims}
+    current = {claim.subject.name: claim for claim in new.claims}
     declared = _property_names(old)
     removed = declared - _property_names(outcome.check.load_instance())
     removed -= {rule_of(subject.name) for subject in recorded}
@@ -54,12 +58,13 @@ def unrecorded_claims(outcome: CheckOutcome, old: Model, record: CheckRecord) ->
     if outcome.counts is None or not outcome.counts.is_reduced:
         subjects += [subject for subject in source.assertions() if rule_of(subject.name) not in outcome.check.waived]
     claims = tuple(
-        replace(current.get(subject.name, outcome.claims[-1]), subject=subject)
+        replace(current.get(subject.name, new.claims[-1]), subject=subject)
         for subject in subjects
         if subject not in recorded
     )
     variables = describe_model(outcome.check, old).variable_names
-    return CheckRecord(None, claims, variables, code=StepCode(source.step_code().actions))
+    code = StepCode(source.step_code().actions)
+    return CheckRecord(None, claims, variables, code=code, fingerprint_version=new.fingerprint_version)
 
 
 def _property_names(model: Model) -> set[str]:

@@ -7,10 +7,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from quorate_reports.extensions.receipt.format_1 import is_format_1
-
 FORMAT_VERSION = 2
 """The format of saved receipts. If a claim's keys or wording change, raise it and add a module like `format_1`."""
+KEYS_SINCE_FORMAT_2 = {"format", "digest_method"}
 CLAIM_LABELS = {
     "format": "format number",
     "clean": "overall result",
@@ -48,6 +47,11 @@ class ReceiptVerification:
     @property
     def passes(self) -> bool:
         return not self.wrong and not self.outdated
+
+
+def is_format_1(data: Mapping[str, Any]) -> bool:
+    """Return whether a saved receipt has format 1, which stored no format number."""
+    return not KEYS_SINCE_FORMAT_2 & data.keys()
 
 
 def compare_receipts(saved: Mapping[str, Any], current: Mapping[str, Any]) -> ReceiptVerification:

@@ -17,21 +17,16 @@ from quorate.extensions.receipt import receipt_caveats as caveats
 from quorate.extensions.receipt import receipt_findings as findings
 from quorate.extensions.receipt.code_evidence import ConformanceEvidence
 from quorate.extensions.receipt.results import MutationSummary, Receipt
+from quorate_reports.extensions.receipt.compare import KEYS_SINCE_FORMAT_2
 from quorate_reports.extensions.receipt.rows import action_coverage, describe_mutant
 from quorate_reports.text.values import printable
 
-KEYS_SINCE_FORMAT_2 = {"format", "digest_method"}
 FAULTS = {
     "crash": "what happens if somebody crashes",
     "partition": "what happens if some cannot reach the others for a while",
     "loss": "what happens if a message is lost",
     "duplication": "what happens if a message comes twice",
 }
-
-
-def is_format_1(data: Mapping[str, Any]) -> bool:
-    """Return whether a saved receipt has format 1, which stored no format number."""
-    return not KEYS_SINCE_FORMAT_2 & data.keys()
 
 
 def to_format_1(receipt: Receipt, current: Mapping[str, Any]) -> dict[str, Any]:

@@ -1,9 +1,9 @@
-"""Resume keys omit the explicit copies of the shipped models, but nothing that changes a model's meaning."""
+"""Old resume keys omit the explicit copies of the shipped models, but nothing that changes a model's meaning."""
 
 import pytest
 
-from quorate.analyses.compatibility.explicit_copies import ResumeFingerprinter
-from quorate.compiler.fingerprint import Fingerprinter
+from quorate.analyses.disk_search.old_fingerprints import Format5Fingerprints
+from quorate.analyses.disk_search.resume_key import ResumeFingerprinter
 from quorate.language.loading.finder import find_model
 
 pytestmark = pytest.mark.never_sampled
@@ -26,10 +26,10 @@ class M(Model):
 @pytest.mark.parametrize(
     ("method", "entry", "use", "is_same"),
     [
-        (ResumeFingerprinter, "Set(N)", "require(len(acks) > term)", True),
-        (ResumeFingerprinter, "Seq(N, 2)", "require(len(acks) > term)", False),
-        (ResumeFingerprinter, "Set(N)", "acks.add(term)", False),
-        (Fingerprinter, "Set(N)", "require(len(acks) > term)", False),
+        (Format5Fingerprints, "Set(N)", "require(len(acks) > term)", True),
+        (Format5Fingerprints, "Seq(N, 2)", "require(len(acks) > term)", False),
+        (Format5Fingerprints, "Set(N)", "acks.add(term)", False),
+        (ResumeFingerprinter, "Set(N)", "require(len(acks) > term)", False),
     ],
 )
 def test_a_call_is_omitted_only_if_it_is_a_mere_copy(tmp_path, method, entry, use, is_same):

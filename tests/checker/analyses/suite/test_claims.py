@@ -165,7 +165,7 @@ def test_removed_check_of_any_kind_is_named_in_the_headline(check):
 def test_old_baseline_passes_with_one_note():
     run(SEARCH, update=True)
     records = {name: replace(record, claims=None, code=None) for name, record in read_baseline(LOCK).records.items()}
-    LOCK.write_text(format_baseline(records).replace("version = 7", "version = 4"))
+    LOCK.write_text(format_baseline(records).replace("version = 8", "version = 4"))
     [note] = run(SEARCH + WALKS).assert_verified().notes
     assert "--update" in note
 

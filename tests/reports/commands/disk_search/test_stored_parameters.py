@@ -106,3 +106,11 @@ def test_python_restores_the_parameters_of_a_class_but_not_of_an_instance():
         check(find_model("after.py:Overflows"), store="levels", resume=True)
     result = check(edited, store="levels", resume=True)
     assert (result.parameters, result.states.distinct) == (STORED, 4**2)
+
+
+@pytest.mark.slow
+def test_a_search_survives_a_default_that_a_subclass_overrides(quorate, tmp_path):
+    source = (tmp_path / "before.py").read_text()
+    (tmp_path / "overridden.py").write_text(f"{source}    top = Param(2)\n")
+    begin(quorate, "before.py:Overflows", "-p", "top=3")
+    assert quorate("check", "overridden.py:Overflows", *STORE, "--resume").code == Exit.HOLDS

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.suite import legacy_config
 from quorate.analyses.suite.baseline.claim_tables import (
     claims_to_tables,
     format_fingerprint,
@@ -22,9 +21,10 @@ from quorate.analyses.suite.outcome import BaselineCounts
 from quorate.data.errors import UsageError
 from quorate.host.input import read_input_text
 
-VERSION = 7
-"""Older versions are still compared. Version 6 misses lower constants, fewer faults and dead actions,
-and version 5 also misses some weakened assertions and detectors."""
+VERSION = 8
+"""Older versions are still compared. Version 7 has other fingerprints of some shipped models. Version 6 also misses
+lower constants, fewer faults and dead actions, and version 5 some weakened assertions and detectors."""
+FIRST_VERSION = 2
 FIRST_VERSION_WITH_CLAIMS = 5
 HEADER = "# What the checks of the suite found. Written by `quorate test --update`, to be reviewed like code."
 LOSS_PREFIX = "# Lost claim, accepted by --update: "
@@ -45,10 +45,8 @@ class CheckRecord:
     code: StepCode | None = None
     """None in a record from before version 6."""
     is_big: bool = False
-
-    @property
-    def has_version_5_claims(self) -> bool:
-        return self.claims is not None and self.code is None
+    fingerprint_version: int = VERSION
+    """The last version with this record's kind of fingerprints: 5, 7 or the current one."""
 
 
 @dataclass(frozen=True)
@@ -86,16 +84,16 @@ def read_baseline(path: Path, *, allows_conflicts: bool = False) -> Baseline:
 def parse_baseline(text: str, path: Path) -> Baseline:
     data = parse_toml(text, path)
     version = data.get("version")
-    if version not in range(legacy_config.VERSION, VERSION + 1):
-        raise UsageError(
-            f"{path} has format version {version!r}; this Quorate reads {legacy_config.VERSION} to {VERSION}"
-        )
+    if version not in range(FIRST_VERSION, VERSION + 1):
+        raise UsageError(f"{path} has format version {version!r}; this Quorate reads {FIRST_VERSION} to {VERSION}")
     try:
         tables = data.get("check", [])
-        tables = map(legacy_config.upgrade_baseline_entry, tables) if version == legacy_config.VERSION else tables
-        return Baseline(
-            {table["name"]: _parse_record(table) for table in tables}, version, accepted_losses=_accepted_losses(text)
-        )
+        if version == FIRST_VERSION:
+            from quorate.analyses.suite.legacy_config import upgrade_baseline_entry
+
+            tables = map(upgrade_baseline_entry, tables)
+        records = {table["name"]: _parse_record(table, version) for table in tables}
+        return Baseline(records, version, accepted_losses=_accepted_losses(text))
     except KeyError as error:
         problem = f"the key {error.args[0]} is missing"
     except (AttributeError, TypeError, ValueError):
@@ -107,16 +105,17 @@ def _accepted_losses(text: str) -> tuple[str, ...]:
     return tuple(line.removeprefix(LOSS_PREFIX) for line in text.splitlines() if line.startswith(LOSS_PREFIX))
 
 
-def _parse_record(table: Mapping[str, Any]) -> CheckRecord:
+def _parse_record(table: Mapping[str, Any], version: int) -> CheckRecord:
     if "claims" not in table and "variables" not in table:
         return CheckRecord(_parse_counts(table))
     counts = _parse_counts(table) if "verdict" in table or "digest" in table else None
     claims = parse_claims(table["claims"])
     record = CheckRecord(counts, claims, tuple(table["variables"].split()), str(table.get("title", "")))
     if "code" not in table and "detectors" not in table:
-        return record
+        return replace(record, fingerprint_version=5)
     code = StepCode(tuple(map(parse_fingerprint, table["code"])), tuple(map(parse_fingerprint, table["detectors"])))
-    return replace(record, code=code, is_big=table.get("size") == "big")
+    fingerprint_version = 7 if table.get("version", version) <= 7 else VERSION
+    return replace(record, code=code, is_big=table.get("size") == "big", fingerprint_version=fingerprint_version)
 
 
 def _parse_counts(entry: Mapping[str, Any]) -> BaselineCounts:
@@ -148,6 +147,9 @@ def format_baseline(records: Mapping[str, CheckRecord], accepted_losses: Sequenc
 
 
 def _format_record(record: CheckRecord) -> Iterator[str]:
+    if record.fingerprint_version == 7:
+        # An update keeps the records of the checks that did not run. One of version 5 is recognized by its keys.
+        yield "version = 7"
     if record.title:
         yield f"title = {_toml_string(record.title)}"
     if record.claims is not None:

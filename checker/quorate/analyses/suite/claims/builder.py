@@ -9,12 +9,20 @@ from functools import cached_property
 from typing import Any, assert_never
 
 from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, ScenarioCheck, SearchCheck
-from quorate.analyses.suite.claim import ASSERTION, ClaimScope, EvidenceKind, Fingerprinted, SuiteClaim, rule_of
+from quorate.analyses.suite.claim import (
+    ASSERTION,
+    ClaimScope,
+    EvidenceKind,
+    Fingerprinted,
+    StepCode,
+    SuiteClaim,
+    rule_of,
+)
 from quorate.analyses.suite.claims.setting import describe_setting
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.analyses.suite.definitions.steps import StepSource
-from quorate.analyses.suite.definitions.version_5 import Version5Source
+from quorate.analyses.suite.definitions.versions import step_source
 from quorate.analyses.suite.model_facts import describe_model
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.step_sequence import SequenceResult
@@ -43,11 +51,21 @@ def with_claims(outcome: CheckOutcome, model: Model) -> CheckOutcome:
     source = StepSource.shared(model)
     scope = ClaimScope(fixed=facts.values, faults=str(check.faults or ""), assumptions=check.origin.notes.assumptions)
     scope = replace(scope, limits=fixed_limits(model))
+    older = {version: _older_fingerprints(outcome, model, scope, version) for version in check.origin.older_versions}
     claims = tuple(_with_setting(claim, outcome, model) for claim in _claims(outcome, source, scope))
-    outcome = replace(outcome, model=facts, claims=claims)
-    if check.origin.needs_version_5_claims:
-        outcome = replace(outcome, version_5_claims=_claims(outcome, Version5Source.shared(model), scope))
+    outcome = replace(outcome, model=facts, claims=claims, older_fingerprints=older)
     return replace(outcome, code=source.step_code()) if check.origin.has_baseline else outcome
+
+
+def _older_fingerprints(
+    outcome: CheckOutcome, model: Model, scope: ClaimScope, version: int
+) -> tuple[tuple[SuiteClaim, ...], StepCode | None]:
+    if version == 5:
+        from quorate.analyses.suite.definitions.version_5 import Version5Source
+
+        return _claims(outcome, Version5Source.shared(model), scope), None
+    source = step_source(model, version)
+    return tuple(_with_setting(claim, outcome, model) for claim in _claims(outcome, source, scope)), source.step_code()
 
 
 def _with_setting(claim: SuiteClaim, outcome: CheckOutcome, model: Model) -> SuiteClaim:

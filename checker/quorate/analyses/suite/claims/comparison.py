@@ -86,10 +86,10 @@ def with_differing_actions(outcome: CheckOutcome, edits: EditFindings, *, has_lo
 def claims_record(outcome: CheckOutcome, like: CheckRecord) -> CheckRecord:
     """Return the record of an outcome, with the kind of fingerprints that the record `like` has."""
     variables = () if outcome.model is None else outcome.model.variable_names
-    if like.has_version_5_claims:
-        # A saved trace has the same fingerprint in every version.
-        return CheckRecord(outcome.counts, outcome.version_5_claims or outcome.claims, variables)
-    return CheckRecord(outcome.counts, outcome.claims, variables, code=outcome.code)
+    version = like.fingerprint_version
+    # A saved trace has the same fingerprint in every version.
+    claims, code = outcome.older_fingerprints.get(version, (outcome.claims, outcome.code))
+    return CheckRecord(outcome.counts, claims, variables, code=code, fingerprint_version=version)
 
 
 def find_record(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> CheckRecord | None:

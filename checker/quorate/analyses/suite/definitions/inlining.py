@@ -16,10 +16,9 @@ from collections.abc import Callable, Mapping
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.compatibility.explicit_copies import released_form
 from quorate.compiler.source import COMPREHENSIONS, SourceFunction, assigned_names
 from quorate.language.actions import ActionDeclaration
-from quorate.language.code_analysis.call_graph import CallGraph, function_tree, is_library_function, tree_nodes
+from quorate.language.code_analysis.call_graph import CallGraph, is_library_function, tree_nodes
 from quorate.language.code_analysis.members import method_function
 from quorate.language.source.scopes import closure_values
 from quorate.language.source.writes import own_write
@@ -87,9 +86,12 @@ def _is_effect(node: ast.AST) -> bool:
 class CallExpander:
     """The inliner of one function. Every local gets a unique name, and `scope` has the value of every global."""
 
-    def __init__(self, function: FunctionType, effects: PurityTest) -> None:
+    def __init__(
+        self, function: FunctionType, effects: PurityTest, definition: Callable[[FunctionType], ast.FunctionDef | None]
+    ) -> None:
         self.function = function
         self.effects = effects
+        self.definition = definition
         self.scope: dict[str, Any] = {}
         self._numbers = itertools.count()
         self._stack = [function]
@@ -226,11 +228,10 @@ class CallExpander:
         )
         if helper is None or helper in self._stack or self._calls_left <= 0 or is_library_function(helper):
             return None
-        tree = function_tree(helper)
+        tree = self.definition(helper)
         # The meaning of `super()` depends on the method that contains it.
         if tree is None or not is_plain(tree) or "__class__" in helper.__code__.co_freevars:
             return None
-        tree = released_form(helper, tree, self.effects.calls.model)
         if tree.args.vararg or tree.args.kwarg or any(isinstance(item, ast.Starred) for item in positional):
             return None
         parameters = [node.arg for node in (*tree.args.posonlyargs, *tree.args.args, *tree.args.kwonlyargs)]

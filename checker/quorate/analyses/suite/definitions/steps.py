@@ -56,7 +56,7 @@ class StepSource(ModelSource):
         assert tree is not None
         if not is_plain(tree):
             return tree, None
-        inliner = CallExpander(function, self._effects)
+        inliner = CallExpander(function, self._effects, self.definition)
         sorter = OperandSorter(self._members, self.variables, inliner.is_pure)
         return sorter.rewrite(inliner.inline(tree)), inliner.scope
 

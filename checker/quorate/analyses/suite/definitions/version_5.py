@@ -14,8 +14,9 @@ from typing import Any
 
 from quorate.analyses.suite.claim import Fingerprinted
 from quorate.analyses.suite.definitions.catalog import assertion_name, bound_name
-from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
+from quorate.analyses.suite.definitions.meaning import CodeSlice
 from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
+from quorate.analyses.suite.definitions.version_7 import ReleasedSource
 from quorate.compiler.source import COMPREHENSIONS, assigned_names
 from quorate.language.actions import within
 from quorate.language.declarations import Bool
@@ -26,7 +27,7 @@ from quorate.language.source.writes import own_write, root_name, written_variabl
 BLOCKS = ("body", "orelse", "cases")
 
 
-class Version5Source(ModelSource):
+class Version5Source(ReleasedSource):
     """The source of a model, as Quorate 1.2.0 fingerprinted it."""
 
     def __init__(self, model: Model) -> None:

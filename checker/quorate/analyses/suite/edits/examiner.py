@@ -25,7 +25,7 @@ from quorate.analyses.suite.claims.comparison import claims_record, compare_coun
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.claims.setting import describe_setting, narrower_setting
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
-from quorate.analyses.suite.definitions.steps import StepSource
+from quorate.analyses.suite.definitions.versions import step_source
 from quorate.analyses.suite.model_facts import describe_model
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
@@ -61,6 +61,11 @@ class _RecordedCheck:
         return CodeComparison("", self.record, claims_record(self.outcome, self.record))
 
     @property
+    def claims(self) -> Sequence[SuiteClaim]:
+        """The claims of the outcome, with the record's kind of fingerprints."""
+        return claims_record(self.outcome, self.record).claims or ()
+
+    @property
     def size(self) -> tuple[bool, int]:
         """The key that orders the searches by their states, and puts all other checks last."""
         counts = self.outcome.counts
@@ -91,7 +96,7 @@ class _RecordedCheck:
             constraints = {bound.digest for claim in claims for bound in claim.scope.bounds if not bound.steps}
             return {item for item in settings if not item[0].startswith("fires ")} | constraints
 
-        return declared(self.record.claims or ()) != declared(self.outcome.claims)
+        return declared(self.record.claims or ()) != declared(self.claims)
 
     @property
     def may_be_renaming(self) -> bool:
@@ -105,12 +110,12 @@ class _RecordedCheck:
         has_other_options = (self.record.counts is None) != (self.outcome.counts is None)
         if has_other_options or _has_other_steps(self):
             return False
-        return Counter(map(_outline, self.record.claims or ())) <= Counter(map(_outline, self.outcome.claims))
+        return Counter(map(_outline, self.record.claims or ())) <= Counter(map(_outline, self.claims))
 
     @cached_property
     def redefined(self) -> list[SuiteClaim]:
         """The recorded claims whose property now has another fingerprint."""
-        current = {claim.subject.name: claim.subject for claim in self.outcome.claims if not claim.subject.steps}
+        current = {claim.subject.name: claim.subject for claim in self.claims if not claim.subject.steps}
         kept = [claim for claim in self.record.claims or () if claim.subject.name in current]
         return [claim for claim in kept if not self.code.means_the_same(claim.subject, current[claim.subject.name])]
 
@@ -185,7 +190,7 @@ class _ClassExaminer:
         with SuppressQuorateError():
             if previous.is_users_model(item.outcome.check):
                 old = previous.of(item.outcome.check).load()
-                return StepSource.shared(old).step_code().actions == item.code.old.actions
+                return step_source(old, item.record.fingerprint_version).step_code().actions == item.code.old.actions
         return False
 
     def _load_old(self, check: SuiteCheck) -> Model:
@@ -286,7 +291,7 @@ class _ClassExaminer:
     def _has_recorded_claims(self, item: _RecordedCheck) -> bool:
         """Return True if the old version has the properties, assumptions and parameter values of a record."""
         old = self._load_old(item.outcome.check)
-        source = StepSource.shared(old)
+        source = step_source(old, item.record.fingerprint_version)
         claims = item.record.claims or ()
         properties = property_fingerprints(source, [claim.subject.name for claim in claims])
         known = {*properties.values(), *source.assertions(), *source.fairness(), *bound_fingerprints(source)}
@@ -357,7 +362,8 @@ class _ClassExaminer:
         name = claim.subject.name
         edit = PropertyEdit()
         with suppress(LoadError, UsageError, CannotEncode, DeadlineExceeded):
-            recorded = property_fingerprints(StepSource.shared(self._load_old(item.outcome.check)), [name])[name]
+            source = step_source(self._load_old(item.outcome.check), item.record.fingerprint_version)
+            recorded = property_fingerprints(source, [name])[name]
             pair = self.instances(item)
             old, new = (_find_property(model, name) for model in (pair.old, pair.new))
             if recorded == claim.subject and old is not None and new is not None:
