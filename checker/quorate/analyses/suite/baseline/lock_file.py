@@ -84,7 +84,7 @@ def read_baseline(path: Path, *, allows_conflicts: bool = False) -> Baseline:
 def parse_baseline(text: str, path: Path) -> Baseline:
     data = parse_toml(text, path)
     version = data.get("version")
-    if version not in range(FIRST_VERSION, VERSION + 1):
+    if not isinstance(version, int) or not FIRST_VERSION <= version <= VERSION:
         raise UsageError(f"{path} has format version {version!r}; this Quorate reads {FIRST_VERSION} to {VERSION}")
     try:
         tables = data.get("check", [])
