@@ -14,7 +14,7 @@ from typing import BinaryIO, Literal
 
 from quorate.data.errors import UsageError
 from quorate.host.digest import digest
-from quorate.host.files import WINDOWS, replace_file
+from quorate.host.files import replace_file
 
 SOURCE_SUFFIXES = (".py", ".pyi", ".ipynb", ".toml", ".tla", ".cfg")
 """The suffixes of files that generated output never replaces."""
@@ -97,77 +97,44 @@ def _writer_lock(temporary: Path) -> Iterator[None]:
 
     Where there are no such locks, only the exclusive creation of the temporary file excludes them.
     """
-    for _ in _attempts("another process is writing it" + (", or its folder is read-only" if WINDOWS else "")):
-        with ExitStack() as release:
-            status = _try_lock(temporary.with_suffix(".lock"), release)
-            if status == "locked":
-                # Only a writer that was killed can have left it.
-                temporary.unlink(missing_ok=True)
-            if status != "busy":
-                yield
-                return
+    path = temporary.with_suffix(".lock")
+    with ExitStack() as release:
+        try:
+            # Imported lazily, because the browser build does not have it.
+            from filelock import FileLock
 
-
-def _try_lock(path: Path, release: ExitStack) -> Literal["locked", "busy", "unsupported"]:
-    """Create and lock a file without waiting. `release` unlocks it, and deletes it unless another writer has it."""
-    if WINDOWS:
-        # Windows deletes only a file that no process has open, so the last process to close it succeeds.
-        release.callback(_delete_if_possible, path)
-    try:
-        descriptor = os.open(path, os.O_RDWR | os.O_CREAT | getattr(os, "O_NOFOLLOW", 0), 0o666)
-    except PermissionError:
-        # Windows also refuses to open a file that is being deleted.
-        if WINDOWS:
-            return "busy"
-        raise
-    release.callback(os.close, descriptor)
-    try:
-        # Imported lazily, because the browser build does not have it.
-        from filelock import lock_descriptor, unlock_descriptor
-
-        if not lock_descriptor(descriptor, blocking=False):
-            return "busy"
-    except (ImportError, OSError):
-        _delete_if_possible(path)
-        return "unsupported"
-    release.callback(unlock_descriptor, descriptor)
-    if not WINDOWS:
-        # Each holder deletes the file before it unlocks it, so a lock on a file that is no longer at `path` is void.
-        if not _is_at(descriptor, path):
-            return "busy"
-        release.callback(_delete_if_possible, path)
-    return "locked"
-
-
-def _is_at(descriptor: int, path: Path) -> bool:
-    try:
-        return os.path.samestat(os.fstat(descriptor), path.stat())
-    except FileNotFoundError:
-        return False
+            release.enter_context(FileLock(path, LOCK_WAIT_SECONDS, fallback_to_soft=False))
+        except TimeoutError:
+            raise OSError(errno.EBUSY, "another process is writing it") from None
+        except PermissionError:
+            raise
+        except (ImportError, OSError):
+            _delete_if_possible(path)
+        else:
+            # filelock deletes the file only on Windows. Elsewhere the holder may, because filelock retries if the file
+            # that it has locked was deleted.
+            release.callback(_delete_if_possible, path)
+            # Only a writer that was killed can have left it.
+            temporary.unlink(missing_ok=True)
+        yield
 
 
 @contextmanager
 def _temporary_file(path: Path) -> Iterator[BinaryIO]:
     """Create and open a file, waiting for another writer to rename or delete it first. Delete it after an error."""
-    for _ in _attempts(f"another process is writing it (if that process was killed, delete {path})"):
+    deadline = time.monotonic() + LOCK_WAIT_SECONDS
+    while True:
         with suppress(FileExistsError):
             file = path.open("xb")
             break
+        if time.monotonic() >= deadline:
+            raise OSError(errno.EBUSY, f"another process is writing it (if that process was killed, delete {path})")
+        time.sleep(0.01)
     try:
         yield file
     except BaseException:
         _delete_if_possible(path)
         raise
-
-
-def _attempts(obstacle: str) -> Iterator[None]:
-    """Yield repeatedly for `LOCK_WAIT_SECONDS`, and then raise OSError with the reason `obstacle`."""
-    deadline = time.monotonic() + LOCK_WAIT_SECONDS
-    yield
-    while time.monotonic() < deadline:
-        time.sleep(0.01)
-        yield
-    raise OSError(errno.EBUSY, obstacle)
 
 
 def _delete_if_possible(path: Path) -> None:

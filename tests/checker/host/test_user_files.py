@@ -10,7 +10,6 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from unittest.mock import Mock
 
-import filelock
 import pytest
 
 from quorate.host import user_files
@@ -32,35 +31,13 @@ def assert_untouched(file):
     assert list(file.parent.glob(".quorate-*")) == []
 
 
-@pytest.fixture(params=["native", "like Windows", "without locks"])
+@pytest.fixture(params=["native", "without locks", "without filelock"])
 def locking(request, monkeypatch):
-    """The rules of this system, those of Windows for deleting a file, or a file system that has no locks."""
+    """The locks of this system, a file system that has none, or the browser build."""
     if request.param == "without locks":
-        monkeypatch.setattr(filelock, "lock_descriptor", Mock(side_effect=OSError(errno.ENOLCK, "no locks")))
-    elif request.param == "like Windows" and not WINDOWS:
-        opened, guard = {}, threading.Lock()
-        real_open, real_close, real_unlink = os.open, os.close, os.unlink
-
-        def open_file(path, *arguments, **options):
-            with guard:
-                descriptor = real_open(path, *arguments, **options)
-                opened[descriptor] = path
-                return descriptor
-
-        def close(descriptor):
-            with guard:
-                opened.pop(descriptor, None)
-                real_close(descriptor)
-
-        def unlink(path, **options):
-            with guard:
-                if path in opened.values():
-                    raise PermissionError(errno.EACCES, "it is open")
-                real_unlink(path, **options)
-
-        monkeypatch.setattr(user_files, "WINDOWS", True)
-        for name, function in {"open": open_file, "close": close, "unlink": unlink}.items():
-            monkeypatch.setattr(os, name, function)
+        monkeypatch.setattr("fcntl.flock", Mock(side_effect=OSError(errno.ENOLCK, "no locks")))
+    elif request.param == "without filelock":
+        monkeypatch.setitem(sys.modules, "filelock", None)
 
 
 @pytest.mark.slow_after_first
@@ -97,19 +74,20 @@ def test_concurrent_writers_lose_no_update(file):
 
 @posix_only
 def test_lock_on_a_deleted_file_is_not_trusted(file, monkeypatch):
-    lock = filelock.lock_descriptor
+    """`write_user_file` deletes its lock file, and relies on filelock to notice that in a waiting writer."""
+    lock = pytest.importorskip("fcntl").flock
 
-    def lock_after_another_writer(descriptor, **options):
-        monkeypatch.setattr(filelock, "lock_descriptor", lock)
+    def lock_after_another_writer(descriptor, operation):
+        monkeypatch.setattr("fcntl.flock", lock)
         write_user_file(file, b"old", replaces=b"old")
-        return lock(descriptor, **options)
+        return lock(descriptor, operation)
 
     def write_meanwhile():
         monkeypatch.setattr(user_files, "LOCK_WAIT_SECONDS", 0)
         with pytest.raises(OSError, match="another process is writing it"):
             write_user_file(file, b"second", replaces=b"old")
 
-    monkeypatch.setattr(filelock, "lock_descriptor", lock_after_another_writer)
+    monkeypatch.setattr("fcntl.flock", lock_after_another_writer)
     write_user_file(file, b"first", replaces=b"old", interrupted=write_meanwhile)
     assert file.read_bytes() == b"first"
 
