@@ -1,4 +1,4 @@
-"""Reading user input from a file, a pipe or standard input (`-`), with decompression and encoding detection.
+"""Reading user input from a file, a pipe or standard input (`-`), with decompression. Text must be UTF-8.
 
 Logs, traces, suites, baselines, adapters and models are all read here.
 """
@@ -28,9 +28,7 @@ MAX_INPUT_BYTES = 10_000_000
 """The size limit for a decompressed file that is read at once, and for one line of a log."""
 DECOMPRESSORS = {b"\x1f\x8b": "gzip", b"BZh": "bz2", b"\xfd7zXZ\x00": "lzma"}
 """The module that opens each compression format, by magic bytes."""
-UTF_8 = ("utf-8", "utf-8-sig")
-CP1252_FALLBACK = {0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(0x80, 0x100)}
-"""Maps invalid UTF-8 bytes, as `surrogateescape` represents them, to their Windows-1252 characters."""
+ENCODING_HINT = "convert it to UTF-8; on Windows it is probably Windows-1252, or UTF-16 if PowerShell 5 wrote it"
 
 _pipe_contents: dict[Hashable, bytes] = {}
 
@@ -60,20 +58,26 @@ def resolve_unicode_path(path: Path) -> Path:
 
 
 def read_input_text(path: Path, limit: int = MAX_INPUT_BYTES) -> str:
-    """Decode a file as UTF-8, UTF-16 or UTF-32 and normalize its newlines. Raise UsageError on failure."""
+    """Return a file's text with normalized newlines. Raise UsageError if it is unreadable or is not UTF-8."""
     return decode_text(read_input_bytes(path, limit), path)
 
 
-def decode_text(content: bytes, path: Path) -> str:
-    """Decode the content of a file as `read_input_text` does."""
-    encoding = _detect_encoding(content)
+def decode_text(content: bytes, path: Path, first_line: int = 1) -> str:
+    """Decode the content of a file as `read_input_text` does. An error counts lines from `first_line`."""
     try:
-        text = content.decode(encoding)
+        text = content.decode("utf-8-sig")
     except UnicodeDecodeError as error:
-        line = 1 + content.count(b"\n", 0, error.start)
-        reason = f"line {line} has the byte 0x{content[error.start]:02x}"
-        raise UsageError(f"{path} is not in {encoding.upper()}: {reason}", hint="save it as UTF-8") from None
+        raise _encoding_error(path, error.object, error.start, first_line) from None
+    if "\0" in text:
+        # Binary data, and UTF-16 without a byte order mark, can be valid UTF-8.
+        raise _encoding_error(path, content, content.index(0), first_line)
     return text.replace("\r\n", "\n").replace("\r", "\n")
+
+
+def _encoding_error(path: Path, content: bytes, offset: int, first_line: int) -> UsageError:
+    line = first_line + content.count(b"\n", 0, offset)
+    message = f"{path} is not UTF-8 text: line {line} has the byte 0x{content[offset]:02x}"
+    return UsageError(message, hint=ENCODING_HINT)
 
 
 class LogLines:
@@ -81,8 +85,7 @@ class LogLines:
 
     At the end of the file it waits for more data, like `tail -f`, until `should_stop()` is true.
 
-    Invalid UTF-8 is read as Windows-1252, because a log cannot be regenerated; `fallback_line` is the first line for
-    which that happened. Iteration raises UsageError for unreadable input, and for a line of `MAX_INPUT_BYTES`
+    Iteration raises UsageError for unreadable input, for a line that is not UTF-8, and for a line of `MAX_INPUT_BYTES`
     characters or more unless `split_long` is set, in which case the line arrives in pieces of that size.
 
     `on_wait` is called periodically while the file or pipe has no new data, and may raise to end the iteration.
@@ -98,7 +101,6 @@ class LogLines:
     ) -> None:
         self.on_wait = on_wait
         self.path, self.should_stop, self.split_long = path, should_stop, split_long
-        self.fallback_line: int | None = None
         self._deadline: float | None = None
 
     def stop_waiting(self) -> None:
@@ -108,13 +110,15 @@ class LogLines:
 
     def __iter__(self) -> Iterator[str]:
         with _open_decompressed(self.path, self.on_wait) as file:
-            encoding = _detect_encoding(file.peek(4)[:4])  # type: ignore[attr-defined]
-            errors = "surrogateescape" if encoding in UTF_8 else "replace"
-            lines = io.TextIOWrapper(file, encoding, errors)
+            # This only splits lines, and keeps every byte for `decode_text`. A strict reader would fail without a line
+            # number, and also where a growing log ends within a character.
+            lines = io.TextIOWrapper(file, "utf-8", "surrogateescape")
             for number, line in enumerate(self._tail_lines(lines), start=1):
                 if len(line) == MAX_INPUT_BYTES and not self.split_long:
                     raise UsageError(f"{self.path}, line {number}, is longer than {MAX_INPUT_BYTES:,} characters")
-                yield line if line.isascii() and "\0" not in line else self._clean_line(line, number)
+                # A power failure leaves NUL bytes between lines.
+                content = line.strip("\0").encode("utf-8", "surrogateescape")
+                yield decode_text(content, self.path, number)
 
     def _tail_lines(self, lines: io.TextIOWrapper) -> Iterator[str]:
         """Yield lines, holding back an incomplete last line while the file may still grow."""
@@ -133,17 +137,6 @@ class LogLines:
                 if self.on_wait is not None:
                     self.on_wait()
                 time.sleep(POLL_SECONDS)
-
-    def _clean_line(self, line: str, number: int) -> str:
-        """Strip NUL padding and a byte order mark, and decode invalid bytes as Windows-1252."""
-        # A power failure leaves NUL bytes, and concatenated logs contain several byte order marks.
-        line = line.strip("\0").removeprefix("\ufeff")
-        if "\0" in line:
-            raise UsageError(f"{self.path} is not text: line {number} has a zero byte")
-        decoded = line.translate(CP1252_FALLBACK)
-        if decoded != line and self.fallback_line is None:
-            self.fallback_line = number
-        return decoded
 
 
 class _PolledPipe(io.RawIOBase):
@@ -185,13 +178,6 @@ def _is_readable_by(pipe: io.TextIOWrapper, deadline: float) -> bool:
         return True
     except OSError:
         return False
-
-
-def _detect_encoding(prefix: bytes) -> str:
-    """Detect the encoding from the byte order mark or the pattern of NUL bytes, as `json` does."""
-    from json import detect_encoding
-
-    return detect_encoding(prefix)
 
 
 def _read_limited(path: Path, limit: int) -> bytes:

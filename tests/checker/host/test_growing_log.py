@@ -19,3 +19,18 @@ def test_line_that_arrives_in_pieces_is_limited(tmp_path, monkeypatch):
 
     with pytest.raises(UsageError, match="line 1"):
         list(LogLines(path, grow))
+
+
+def test_character_that_arrives_in_pieces_is_decoded(tmp_path, monkeypatch):
+    """Regression: each byte of such a character was read as a character of Windows-1252."""
+    monkeypatch.setattr("quorate.host.input.POLL_SECONDS", 0)
+    content = "Jörg\n".encode()
+    path, pieces = tmp_path / "log", [b"", content[2:]]
+    path.write_bytes(content[:2])
+
+    def grow():
+        with path.open("ab") as file:
+            file.write(pieces.pop())
+        return not pieces
+
+    assert list(LogLines(path, grow)) == ["Jörg\n"]

@@ -1,4 +1,4 @@
-"""Tests for reading user input in common encodings, compressed or not, from a file or a pipe.
+"""Tests for reading user input as UTF-8, compressed or not, from a file or a pipe.
 
 Lines after a byte order mark were once skipped, so a log with a double charge passed the conformance check.
 """
@@ -19,7 +19,7 @@ from quorate.host.input import MAX_INPUT_BYTES, LogLines, read_input_bytes, read
 
 TEXT = 'Größe 1\r\n{"a": "✗"}\n\nlast'
 LINES = ["Größe 1\n", '{"a": "✗"}\n', "\n", "last"]
-ENCODINGS = ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"]
+ENCODINGS = ["utf-8", "utf-8-sig"]
 PACKERS = {"plain": bytes, "gzip": gzip.compress, "bz2": bz2.compress, "xz": lzma.compress}
 
 
@@ -28,21 +28,31 @@ PACKERS = {"plain": bytes, "gzip": gzip.compress, "bz2": bz2.compress, "xz": lzm
 def test_all_encodings_and_compressions_yield_the_same_text(tmp_path, encoding, packer):
     path = tmp_path / "text"
     path.write_bytes(PACKERS[packer](TEXT.encode(encoding)))
-    lines = LogLines(path)
-    assert list(lines) == LINES
-    assert lines.fallback_line is None
+    assert list(LogLines(path)) == LINES
     assert read_input_text(path) == "".join(LINES)
 
 
-def test_cp1252_lines_are_decoded_and_the_guess_is_recorded(tmp_path):
-    path = tmp_path / "run.log"
-    path.write_bytes("first\nGröße € 2\nGröße 3\n".encode("cp1252") + "Größe 4\n".encode())
-    lines = LogLines(path)
-    # Several programs may write to one log, each in a different encoding.
-    assert list(lines) == ["first\n", "Größe € 2\n", "Größe 3\n", "Größe 4\n"]
-    assert lines.fallback_line == 2
-    with pytest.raises(UsageError, match=r"line 2 has the byte 0xf6"):
-        read_input_text(path)
+@pytest.mark.parametrize("read", [read_input_text, lambda path: list(LogLines(path))], ids=["file", "log"])
+@pytest.mark.parametrize(
+    ("content", "place"),
+    [
+        ("first\nGröße\n".encode("cp1252"), "line 2 has the byte 0xf6"),
+        ("Größe\n".encode("utf-8-sig") + "€\n".encode("cp1252"), "line 2 has the byte 0x80"),
+        (b"line\n" * 9_999 + b"\x81", "line 10000 has the byte 0x81"),
+        ("first\n".encode("utf-16"), "line 1 has the byte 0xff"),
+        ("first\n".encode("utf-16-le"), "line 1 has the byte 0x00"),
+        ("first\n".encode("utf-16-be"), "line 1 has the byte 0x00"),
+        ("first\n".encode("utf-32"), "line 1 has the byte 0xff"),
+    ],
+    ids=["cp1252", "mixed", "late", "utf-16", "utf-16-le", "utf-16-be", "utf-32"],
+)
+def test_other_encodings_are_refused_at_their_first_invalid_byte(tmp_path, read, content, place):
+    path = tmp_path / "text"
+    path.write_bytes(content)
+    with pytest.raises(UsageError, match=f"is not UTF-8 text: {place}") as error:
+        read(path)
+    assert "Windows-1252" in error.value.hint
+    assert "UTF-16" in error.value.hint
 
 
 def test_byte_order_marks_and_nul_bytes_between_lines_are_dropped(tmp_path):
@@ -71,7 +81,7 @@ def test_truncated_oversized_or_missing_input_is_a_usage_error(tmp_path, read):
 def test_binary_file_is_rejected_as_a_log(tmp_path):
     path = tmp_path / "run.png"
     path.write_bytes(b"\x89PNG\r\n\x1a\n\0\0\0\rIH\0DR")
-    with pytest.raises(UsageError, match="not text"):
+    with pytest.raises(UsageError, match="not UTF-8 text"):
         list(LogLines(path))
 
 

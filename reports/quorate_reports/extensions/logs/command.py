@@ -143,11 +143,6 @@ class CheckLogCommand:
             progress.status.clear()
 
     def _write_notes(self) -> None:
-        for file in self.check.files:
-            if file.fallback_line is not None:
-                name = file.path if self.options.more_logs else "the log"
-                text = f"line {file.fallback_line} of {name} is not UTF-8 and was read as Windows-1252"
-                self.errors.line(("note: ", WARN), text)
         if self.check.is_cut_short:
             text = "the check was stopped before it had explained the violation and verified the log's time order"
             self.errors.line(("note: ", WARN), text)

@@ -167,7 +167,7 @@ def follow(tmp_path, monkeypatch, quorate):
 
 
 @pytest.mark.slow_after_first
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 @pytest.mark.parametrize(("adapter", "line"), [("Objects", '{{"event": "{}", "by": "Jörg"}}'), ("Words", "{}")])
 def test_no_event_is_skipped_in_any_log_encoding(follow, encoding, adapter, line):
     """Regression: a log with a double charge conformed, because its first line began with a byte order mark."""
@@ -177,6 +177,12 @@ def test_no_event_is_skipped_in_any_log_encoding(follow, encoding, adapter, line
 
     assert follow(adapter, log("charge", "refund")) == (0, 2)
     assert follow(adapter, log("charge", "charge")) == (Exit.SAFETY, 1)
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "cp1252"])
+@pytest.mark.parametrize(("adapter", "line"), [("Objects", '{"event": "charge", "by": "Jörg"}'), ("Words", "Grüße")])
+def test_log_in_another_encoding_gets_no_verdict(follow, encoding, adapter, line):
+    assert follow(adapter, f"{line}\r\n".encode(encoding)) == (Exit.USAGE, None)
 
 
 @pytest.mark.parametrize(
