@@ -133,7 +133,7 @@ class TextPage:
         if text.width <= available or not wraps:
             self._write_line(indent, text)
             return
-        first = next(text.wrap(available)).rstrip()
+        first = next(text.wrap(available))
         self._write_line(indent, first)
         rest = text.substring(len(first.plain))
         spaces = len(rest.plain) - len(rest.plain.lstrip(" "))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -13,7 +12,7 @@ from quorate.data.nouns import pluralize
 from quorate.data.trace import Data, Trace
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
-from quorate_reports.text.styled import Segment, segment_text
+from quorate_reports.text.styled import Segment, StyledText, segment_text, wrap_words
 from quorate_reports.text.values import Change, diff_states, format_short_call, format_step, format_value, printable
 from quorate_reports.text.view import TIME_VAR, StateView
 
@@ -257,7 +256,7 @@ def _write_call_and_values(page: TextPage, row: TraceLine, call_width: int) -> N
         page.line(label, (row.call, BOLD), hang=NUMBER_WIDTH)
         return
     indent = NUMBER_WIDTH + call_width + COLUMN_GAP
-    lines = list(_wrap_values(row.values, page.width - indent))
+    lines = [line.segments() for line in _value_lines(row.values, page.width - indent)]
     padding = call_width - text_width(row.call)
     if padding < 0:
         page.line(label, (row.call, BOLD), hang=NUMBER_WIDTH + 4)
@@ -267,24 +266,15 @@ def _write_call_and_values(page: TextPage, row: TraceLine, call_width: int) -> N
         page.line(*line, indent=indent, wraps=False)
 
 
-def _wrap_values(values: Sequence[Segment], width: int) -> Iterator[list[Segment]]:
-    """Wrap comma-separated values into lines, splitting a value only if it is wider than a line."""
-    line: list[Segment] = []
-    used = 0
-    for index, value in enumerate(values):
+def _value_lines(values: Sequence[Segment], width: int) -> Iterator[StyledText]:
+    """Yield lines of comma-separated values. A value that is wider than a line starts a new one."""
+    words: list[StyledText] = []
+    for number, value in enumerate(values, start=1):
         text, style = (value, "") if isinstance(value, str) else value
-        text += "," if index < len(values) - 1 else ""
-        if line and used + 1 + len(text) > width:
-            yield line
-            line, used = [], 0
-        if line:
-            line.append(" ")
-            used += 1
-        *full_lines, last = textwrap.wrap(text, width, subsequent_indent="  ", break_on_hyphens=False) or [""]
-        for chunk in full_lines:
-            yield [*line, (chunk, style)]
-            line, used = [], 0
-        line.append((last, style))
-        used += len(last)
-    if line:
-        yield line
+        comma = "," if number < len(values) else ""
+        pieces = list(StyledText.of((text + comma, style)).wrap(width, hang=2))
+        if words and len(pieces) > 1:
+            yield from wrap_words(words, width)
+            words = []
+        words += [piece.concat(StyledText.of(" ")) for piece in pieces]
+    yield from wrap_words(words, width)

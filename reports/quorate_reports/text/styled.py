@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from itertools import groupby, pairwise
+from collections.abc import Iterable, Iterator
+from itertools import groupby
 from typing import NamedTuple, TypeAlias
 
 from quorate_reports.text.columns import text_width
@@ -63,37 +63,44 @@ class StyledText(NamedTuple):
             styles += [style] * len(expanded)
         return StyledText(text, tuple(styles))
 
-    def wrap(self, width: int) -> Iterator[StyledText]:
-        """Yield lines of at most `width` columns, splitting a word only if it is longer than a line."""
-        offset = 0
+    def wrap(self, width: int, *, hang: int = 0) -> Iterator[StyledText]:
+        """Yield the lines of the text, each wrapped at spaces by `wrap_words`."""
+        start = 0
         for line in self.plain.split("\n"):
-            breaks = [0, *_break_offsets(line, width), len(line)]
-            for start, end in pairwise(breaks):
-                yield self.substring(offset + start, offset + end)
-            offset += len(line) + 1
+            end = start + len(line)
+            words = (self.substring(*word.span()) for word in WORD_PATTERN.finditer(self.plain, start, end))
+            yield from wrap_words(words, width, hang=hang)
+            start = end + 1
 
 
 def segment_text(segment: Segment) -> str:
     return segment if isinstance(segment, str) else segment[0]
 
 
-def _break_offsets(line: str, width: int) -> Iterator[int]:
-    """Yield the offsets at which `line` must be broken to fit `width` columns."""
-    column = 0
-    for word in WORD_PATTERN.finditer(line):
-        start, available = word.start(), width - column
-        needed = text_width(word[0].rstrip())
-        if needed <= available:
-            column += text_width(word[0])
-        elif needed <= width:
-            if start:
-                yield start
-            column = text_width(word[0])
-        else:
-            from rich.cells import chop_cells
+def wrap_words(words: Iterable[StyledText], width: int, *, hang: int = 0) -> Iterator[StyledText]:
+    """Yield lines of at most `width` columns, and indent all but the first by `hang`.
 
-            for chunk in chop_cells(word[0], width):
-                if start:
-                    yield start
-                start += len(chunk)
-                column = text_width(chunk)
+    A word includes the space after it, and may contain spaces. It is split only if it is wider than an indented line.
+    `textwrap` cannot do this, because it knows neither styles nor wide characters, and rich is too slow to load.
+    """
+    line = StyledText()
+    for word in words:
+        for piece in _split_word(word, max(width - hang, 1)):
+            if line.plain and line.width + piece.rstrip().width > width:
+                yield line.rstrip()
+                line = StyledText.of(" " * hang)
+            line = line.concat(piece)
+    yield line.rstrip()
+
+
+def _split_word(word: StyledText, width: int) -> Iterator[StyledText]:
+    """Yield a word in pieces of at most `width` columns, not counting the space that ends the last one."""
+    visible = word.rstrip()
+    start = 0
+    if visible.width > width:
+        from rich.cells import chop_cells
+
+        for chunk in chop_cells(visible.plain, width)[:-1]:
+            yield word.substring(start, start + len(chunk))
+            start += len(chunk)
+    yield word.substring(start)

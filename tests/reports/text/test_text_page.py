@@ -3,13 +3,13 @@
 import io
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 from rich.console import Console
 from rich.text import Text
 
 from quorate_reports.text.console import BAD, COLOR_ESCAPES, DIM, GOOD, FailSafeStream, TextPage
-from quorate_reports.text.styled import StyledText
+from quorate_reports.text.styled import StyledText, wrap_words
 
 
 def test_wrapper_can_close_after_underlying_stream():
@@ -35,7 +35,23 @@ def test_wrapping_matches_rich(words, width):
     """Quorate wraps lines without rich, which makes rich an independent oracle."""
     text = "".join(words).replace("\t", "")
     expected = [str(line).rstrip() for line in Text(text).wrap(Console(), width)]
-    assert [line.rstrip().plain for line in StyledText.of(text).wrap(width)] == expected
+    # Where a split word fills its last line, rich moves the space after it to the next line. The next test covers that.
+    assume(all(line[:1].strip() for line in expected[1:]))
+    assert [line.plain for line in StyledText.of(text).wrap(width)] == expected
+
+
+@pytest.mark.parametrize(
+    ("words", "hang", "lines"),
+    [
+        (["aaaaaaaaaaaa ", "b "], 0, ["aaaaaa", "aaaaaa", "b"]),
+        (["aaaaaaaaaaaa "], 0, ["aaaaaa", "aaaaaa"]),
+        (["a ", "b: 1, ", "c: 2"], 0, ["a", "b: 1,", "c: 2"]),
+        (["aaa ", "bbb ", "cccccc"], 2, ["aaa", "  bbb", "  cccc", "  cc"]),
+        (["aaa ", "質質質"], 2, ["aaa", "  質質", "  質"]),
+    ],
+)
+def test_a_word_is_split_only_if_it_is_wider_than_an_indented_line(words, hang, lines):
+    assert [line.plain for line in wrap_words(map(StyledText.of, words), 6, hang=hang)] == lines
 
 
 def test_styles_are_written_as_ansi_escapes():

@@ -17,11 +17,11 @@ from quorate_reports.diagrams.sequence.text_values import (
     split_at_width,
     stack_placements,
 )
-from quorate_reports.diagrams.text_spans import SpanLine, TextSpan, change_spans, variable_spans, wrap_spans
+from quorate_reports.diagrams.text_spans import TextSpan, change_spans, variable_spans
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, TextPage
 from quorate_reports.text.steps import NEW_STEP_LABEL
-from quorate_reports.text.styled import Segment
+from quorate_reports.text.styled import Segment, StyledText
 from quorate_reports.text.trace import write_divergence, write_explanation, write_framed_trace
 from quorate_reports.text.view import StateView
 
@@ -154,8 +154,7 @@ class _TextDiagramWriter:
     def _note_lines(self, number: int, row: DiagramRow) -> Iterator[list[Segment]]:
         """Yield the lines of a row's note: its call, sent messages, changes and failure reasons."""
         width = max(20, self.page.width - self.notes_x)
-        call = "" if row.call == row.label else row.call
-        lines: list[tuple[SpanLine, str]] = [(line, BOLD) for line in wrap_spans([(call, "plain")], width) if call]
+        notes = [StyledText.of((row.call, BOLD))] if row.call and row.call != row.label else []
         remarks = [*filter(None, map(_delivery_remark, self.diagram.incoming_arrows.get(number, ())))]
         ending = self.diagram.undelivered_arrows.get(number, ())
         undelivered = [arrow for arrow in ending if arrow.start == number]
@@ -170,16 +169,16 @@ class _TextDiagramWriter:
         entries: list[list[TextSpan]] = [[(remark, "quiet")] for remark in remarks]
         entries += [change_spans(change) for change in row.changes]
         entries += [variable_spans(line) for _, lines in row.state for line in lines]
-        lines += [(line, "") for spans in entries for line in wrap_spans(spans, width)]
-        lines += [(line, BOLD) for text in row.milestones for line in wrap_spans([(f"◆ {text}", "plain")], width)]
+        for spans in entries:
+            notes.append(StyledText.of(*((text, SPAN_STYLES[style]) for text, style in spans)))
+        notes += [StyledText.of((f"◆ {text}", BOLD)) for text in row.milestones]
         if row.is_new:
-            lines += [(line, BOLD) for line in wrap_spans([(NEW_STEP_LABEL, "plain")], width)]
+            notes.append(StyledText.of((NEW_STEP_LABEL, BOLD)))
         if row.fails:
-            lines += [
-                (line, BAD) for reason in self.diagram.reasons[:1] for line in wrap_spans([(reason, "plain")], width)
-            ]
-        for line, style in lines:
-            yield [(text, style or SPAN_STYLES[span_style]) for text, span_style in line]
+            notes += [StyledText.of((reason, BAD)) for reason in self.diagram.reasons[:1]]
+        for note in notes:
+            for line in note.wrap(width, hang=4):
+                yield list(line.segments())
 
     # -- lanes
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
@@ -10,8 +11,8 @@ from quorate.analyses.show.results import StateEdge, StateGraph, StateNode
 from quorate.data.nouns import pluralize
 from quorate.data.trace import Data
 from quorate_reports.diagrams.state_graph.folding import fold_side_branches
-from quorate_reports.diagrams.text_spans import wrap_label
 from quorate_reports.text.steps import format_assignment
+from quorate_reports.text.styled import StyledText, wrap_words
 from quorate_reports.text.values import diff_states, format_short_call, format_value, printable
 from quorate_reports.text.wording import format_model_call
 
@@ -134,7 +135,7 @@ def _build_node(
     violates = tuple(f"✗ {printable(name)}" for name in node.violates)
     if node.fault is not None:
         message = printable(node.fault.message)
-        lines = [(line, False) for line in _wrap_words(message.split(" "), 6)]
+        lines = [(line, False) for line in _limited_lines(message.split(" "), 6)]
         return DrawnNode(node.id, f"fails: {printable(node.fault.kind)}", (), tuple(lines), message, "fault")
     parent = by_step.get(node.step - 1) if node.step else None
     lines, tooltip = [], list(violates)
@@ -175,7 +176,7 @@ def _pack_changes(changes: Sequence[str]) -> list[str]:
         if lines and len(lines[-1]) + len(change) + 2 <= MAX_PATH_CHARS:
             lines[-1] += f", {change}"
         else:
-            lines += _wrap_words(change.split(" "), 4, MAX_PATH_CHARS)
+            lines += _limited_lines(change.split(" "), 4, MAX_PATH_CHARS)
     return lines
 
 
@@ -185,7 +186,7 @@ def _format_side_branches(others: Mapping[str, int]) -> tuple[str, ...]:
         return ()
     counts = [f"{printable(name)} ×{count:,}" if count > 1 else printable(name) for name, count in others.items()]
     words = [*(f"{text}," for text in counts[:-1]), counts[-1]]
-    return (pluralize(sum(others.values()), "other step"), *(line.strip() for line in _wrap_words(words, 3)))
+    return (pluralize(sum(others.values()), "other step"), *(line.strip() for line in _limited_lines(words, 3)))
 
 
 TITLES = {
@@ -249,7 +250,8 @@ def _build_edges(graph: StateGraph) -> Iterable[DrawnEdge]:
         labels = [_edge_label(edge) for edge in ordered]
         shown = labels if len(labels) <= MAX_EDGE_LABELS else labels[: MAX_EDGE_LABELS - 1]
         width = MAX_PATH_CHARS if _is_path(graph) else MAX_LINE_CHARS
-        lines = [line for label in shown for line in wrap_label(label, width)]
+        wrapper = textwrap.TextWrapper(width, break_long_words=False, break_on_hyphens=False)
+        lines = [line for label in shown for line in wrapper.wrap(label)]
         if len(shown) < len(labels):
             lines.append(f"and {len(labels) - len(shown)} more")
         is_back = ranks[target] < ranks[source]
@@ -288,7 +290,8 @@ def _legend_remarks(graph: StateGraph) -> tuple[str, ...]:
         remarks.append(f"{pluralize(self_loops, 'step')} {qualifier} {'is' if self_loops == 1 else 'are'} not drawn")
     constants = _format_constants(graph.nodes) if graph.around is None else []
     if constants:
-        remarks += wrap_label(f"constant in all states: {', '.join(constants)}", 100)
+        remark = f"constant in all states: {', '.join(constants)}"
+        remarks += textwrap.wrap(remark, 100, break_long_words=False, break_on_hyphens=False)
     remarks += [f"the loop violates {printable(name)}" for name in graph.lassos]
     return (*remarks, *describe_inevitability(graph), *map(printable, graph.notes))
 
@@ -304,7 +307,7 @@ def _format_constants(nodes: Sequence[StateNode]) -> list[str]:
 def _wrap_variable(name: str, value: Data, max_lines: int, width: int = MAX_LINE_CHARS) -> list[str]:
     """Format `name = value` as at most `max_lines` lines, breaking between the elements of a collection."""
     tokens = _value_tokens(value)
-    return _wrap_words([f"{printable(name)} =", *tokens] if name else tokens, max_lines, width)
+    return _limited_lines([f"{printable(name)} =", *tokens] if name else tokens, max_lines, width)
 
 
 def _value_tokens(value: Data) -> list[str]:
@@ -321,13 +324,8 @@ def _value_tokens(value: Data) -> list[str]:
     return [*(f"{text}," for text in tokens[:-1]), f"{tokens[-1]}{formatted[-1]}"]
 
 
-def _wrap_words(words: Sequence[str], limit: int, width: int = MAX_LINE_CHARS) -> list[str]:
+def _limited_lines(words: Sequence[str], limit: int, width: int = MAX_LINE_CHARS) -> list[str]:
     """Wrap words into at most `limit` lines with a hanging indent, ending in an ellipsis if truncated."""
-    lines: list[str] = []
-    for word in words:
-        if lines and len(lines[-1]) + 1 + len(word) <= width:
-            lines[-1] = f"{lines[-1]} {word}"
-            continue
-        for start in range(0, len(word), width - 2) or [0]:
-            lines.append(f"{'  ' if lines else ''}{word[start : start + width - 2]}")
+    spaced = (StyledText.of(f"{word} ") for word in words)
+    lines = [line.plain for line in wrap_words(spaced, width, hang=2)]
     return lines if len(lines) <= limit else [*lines[: limit - 1], f"{lines[limit - 1][: width - 2]} …"]
