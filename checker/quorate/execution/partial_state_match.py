@@ -7,7 +7,6 @@ import marshal
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from quorate.data.node_names import NodeName, labeled
 from quorate.data.trace import Data
 from quorate.data.trace_values import FieldDict, message_fields, to_python
 
@@ -29,7 +28,7 @@ def partially_matches(data: Data, observed: Any) -> bool:
     observed = normalize_observation(observed)
     match data:
         case {"#map": list(pairs), **rest} if not rest:
-            entries = {str(name): value for key, value in pairs for name in (key, labeled(key))}
+            entries = {str(key): value for key, value in pairs}
             return isinstance(observed, Mapping) and not any(
                 mismatched_names(entries, {str(key): value for key, value in observed.items()})
             )
@@ -44,8 +43,6 @@ def partially_matches(data: Data, observed: Any) -> bool:
         case list():
             same_size = isinstance(observed, list | tuple) and len(data) == len(observed)
             return same_size and all(partially_matches(item, seen) for item, seen in zip(data, observed, strict=True))
-        case NodeName():
-            return isinstance(observed, str) and observed in (data, data.label)
         case _:
             # Compare the types too, because 1 == True in Python.
             return type(data) is type(observed) and bool(data == observed)

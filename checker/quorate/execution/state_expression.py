@@ -166,7 +166,7 @@ def _named_constants(model: Model) -> dict[str, Any]:
     nodes = [value for kind in model._meta.types.values() if isinstance(kind, NodeType) for value in kind.values()]
     declared = [*scope.values(), *(value for owner in type(model).__mro__ for value in vars(owner).values())]
     members = [member for cls in declared if isinstance(cls, type) and issubclass(cls, enum.Enum) for member in cls]
-    names = [(spell(node), node) for spell in (str, repr) for node in nodes]
+    names = [(repr(node), node) for node in nodes]
     names += [(member.name, member) for member in members if member.name not in scope]
     return dict(reversed([(name, value) for name, value in names if name.isidentifier() and name not in MODEL_NAMES]))
 

@@ -23,7 +23,7 @@ class Node(Declaration):
     """
 
     keeps_default_names = False
-    """True for a module-level type that had no name up to version 1.3: see `quorate.data.node_names`."""
+    """True for a module-level type that had no name up to version 1.3, so that its nodes were n1, n2, …."""
 
     def __init__(
         self, n: int | Expression, *, symmetric: bool = True, prefix: str | None = None, data: bool | None = None
@@ -56,10 +56,10 @@ class Node(Declaration):
         return self._with_stored_names(kind, "n", resolver)
 
     def _with_stored_names(self, kind: NodeType, default_prefix: str, resolver: Resolver) -> NodeType:
-        """Give a type the names that traces, baselines and stored searches have for it."""
+        """Record the names that older files, and the fingerprints in baselines and stored searches, have for a type."""
         if self.keeps_default_names:
             if not self.prefix and kind.prefix != default_prefix:
-                kind.prefix, kind.display_prefix = default_prefix, kind.prefix
+                kind.former_prefix = default_prefix
             # Unnamed types of one size were the same type. Only the first keeps that identity.
             unnamed = [other for other in node_types(resolver.resolved_types()) if other.is_stored_unnamed]
             kind.is_stored_unnamed = all((other.n, other.symmetric) != (kind.n, kind.symmetric) for other in unnamed)

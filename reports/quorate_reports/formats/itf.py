@@ -15,7 +15,7 @@ from quorate.data.errors import UsageError
 from quorate.data.trace import Data, StepData, Trace
 from quorate.execution.trace_building.tagged_records import VARIANT_FIELDS
 from quorate.execution.trace_files.itf_reader import ACTION_VAR, PICKS_VAR, UNIT
-from quorate.execution.trace_files.trace_file import metadata_to_data
+from quorate.execution.trace_files.trace_file import format_version, metadata_to_data
 from quorate_reports.text.wording import failure_label
 
 ITF_SPEC_URL = "https://apalache-mc.org/docs/adr/015adr-trace.html"
@@ -41,6 +41,7 @@ def trace_to_itf(trace: Trace) -> dict[str, Any]:
             "description": failure_label(trace),
             "status": "ok" if trace.kind in ("reachable", "run") else "violation",
             "quorate": {
+                "version": format_version(trace),
                 **metadata_to_data(trace),
                 "back": _encode_step(trace.steps[-1]) if trace.returns() else None,
             },

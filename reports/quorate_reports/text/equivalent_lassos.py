@@ -12,7 +12,6 @@ from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from itertools import chain, groupby, islice, pairwise, permutations, product
 
-from quorate.data.node_names import labeled
 from quorate.data.trace import Data, Trace
 
 MAX_RENAMINGS = 120
@@ -34,7 +33,6 @@ def group_equivalent(traces: Sequence[Trace]) -> list[list[Trace]]:
 def _are_equivalent(first: Trace, second: Trace) -> bool:
     if first.loop is None or first.loop != second.loop or len(first) != len(second):
         return False
-    first, second = labeled(first), labeled(second)
     if _explanation(first) != _explanation(second):
         return False
     expected = _behavior(second, {})

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import accumulate, groupby, islice, takewhile
 
-from quorate.data.node_names import labeled
 from quorate.data.nouns import pluralize
 from quorate.data.trace import Data, Trace
 from quorate_reports.text.columns import text_width
@@ -48,7 +47,6 @@ class TraceLine:
 
 def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
     """Write the initial state, one line per step and a lasso's loop. Abbreviate a long trace unless given a `view`."""
-    trace, view = labeled((trace, view))
     rows = enumerate(_trace_lines(trace, view or StateView.default(trace)))
     start, *steps = (replace(row, is_new=trace.is_new_step(number)) for number, row in rows)
     if view is None:
@@ -80,7 +78,6 @@ def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> 
 
 def step_to_text(trace: Trace, number: int) -> str:
     """Format step `number` of a trace as one line: `5  charge(w2)  charges = 2, busy[w2] = False`."""
-    trace = labeled(trace)
     row = next(islice(_trace_lines(trace, StateView.default(trace)), number, None))
     return f"{number}  {row.call}  {', '.join(map(segment_text, row.values))}"
 

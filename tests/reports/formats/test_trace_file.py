@@ -99,7 +99,7 @@ def nested(depth):
     "change",
     [
         {"format": "something-else"},
-        {"version": 2},
+        {"version": 3},
         {"steps": []},
         {"steps": None},
         {"steps": [1]},

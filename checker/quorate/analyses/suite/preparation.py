@@ -11,6 +11,7 @@ from quorate.analyses.suite.checks import ReplayCheck, SuiteCheck
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.config_schema import format_parameter
 from quorate.analyses.suite.design_choices import validate_design_choices
+from quorate.analyses.suite.former_names import with_current_names
 from quorate.analyses.suite.known_violations import mark_known_violations
 from quorate.data.errors import QuorateError, UsageError, did_you_mean
 from quorate.host.files import portable_path
@@ -24,6 +25,7 @@ def prepare_suite(suite: Suite) -> Suite:
     pairs = list(zip(suite.checks, sweeps, strict=True))
     # A check whose model cannot be loaded fails later, when it runs.
     checks = disambiguate_names([point for check, points in pairs for point in points or [check]])
+    checks = with_current_names(checks)
     suite = replace(suite, checks=tuple(checks), unloadable=tuple(check for check, points in pairs if not points))
     validate_highlights(suite.checks)
     validate_design_choices(suite.checks)

@@ -6,12 +6,11 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from quorate.data.node_names import label_of
 from quorate.data.trace import Data
 from quorate.execution.divergence.message_types import message_types, messages_in_transit, renamed_messages
 from quorate.language.model import Model
 from quorate.language.state import State, value_to_data
-from quorate.language.types import MessageType, ModelFault, NetworkType, RecordType, node_types
+from quorate.language.types import MessageType, ModelFault, NetworkType, RecordType
 
 
 class VersionTranslator:
@@ -30,8 +29,6 @@ class VersionTranslator:
         self._own_names = renamed_messages(other, model)
         self._has_same_messages = self._messages.keys() == message_types(*other._meta.variables.values()).keys()
         self._records = [kind for kind in records if not isinstance(kind, MessageType)]
-        # The stored names of a module-level node type depend on whether a method mentions it.
-        self._nodes = dict(_stored_node_names(model) - _stored_node_names(other))
 
     def state(self, data: Mapping[str, Data]) -> State:
         """Convert a state. Raises UsageError if it lacks a variable or has a value that does not fit."""
@@ -73,8 +70,6 @@ class VersionTranslator:
 
     def value(self, data: Any) -> Any:
         match data:
-            case str():
-                return self._nodes.get(label_of(data), data)
             case list():
                 return list(map(self.value, data))
             case {"tag": str(tag), "value": dict(fields)}:
@@ -105,9 +100,3 @@ class VersionTranslator:
             name: self.value(fields[name]) if name in fields else kind.to_data(kind.unrank(0))
             for name, kind in record.fields.items()
         }
-
-
-def _stored_node_names(model: Model) -> set[tuple[str, str]]:
-    """Return the label and the stored name of each node."""
-    names = (kind.label(index) for kind in node_types(model._meta.types.values()) for index in range(kind.n))
-    return {(label_of(name), name) for name in names}

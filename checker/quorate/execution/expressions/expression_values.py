@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from types import CodeType
 from typing import Any
 
-from quorate.data.node_names import label_of
 from quorate.language.code_analysis.placeholder_reads import ResolveReads
 from quorate.language.params import Expression
 from quorate.language.placeholders.values import placeholders_in
@@ -115,4 +114,4 @@ def show_value(value: Any) -> str:
         return "{" + ", ".join(f"{show_value(key)}: {show_value(item)}" for key, item in value.items()) + "}"
     if isinstance(value, list | tuple | KeysView | ValuesView):
         return "[" + ", ".join(map(show_value, value)) + "]"
-    return label_of(repr(value))
+    return repr(value)

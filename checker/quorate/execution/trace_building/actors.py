@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from quorate.data.node_names import labeled
 from quorate.data.nouns import name_words
 from quorate.data.trace import RECIPIENT_FIELDS
 from quorate.execution.trace_building.node_roles import is_data
@@ -50,7 +49,7 @@ class Actors:
         if self._type is None or step.action not in self._actions:
             return ""
         noun = " ".join(name_words(self._type))
-        return next((f"{noun} {labeled(value_to_data(value))}" for value in self._candidates(before, step)), "")
+        return next((f"{noun} {value_to_data(value)}" for value in self._candidates(before, step)), "")
 
     def _candidates(self, before: State, step: Transition) -> Iterator[Any]:
         """Yield the values of the actor type in a step, best first: the recipient, an argument, the only key whose

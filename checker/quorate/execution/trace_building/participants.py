@@ -6,12 +6,11 @@ Models need not declare their participants: `node_roles.py` infers them.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
-from quorate.data.node_names import node_name
 from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import NO_EXPLANATION, RECIPIENT_FIELDS, Fault, StatePath, StepData, Trace, UnhandledMessage
 from quorate.execution.explanation.explain_violation import with_explanation
@@ -77,7 +76,7 @@ class Participants:
         # These steps belong to the node that runs the process.
         processes = [process for process in model._declared.values() if isinstance(process, Process)]
         self._process_steps = {step for process in processes if process.arguments for step in process.steps}
-        self._ambiguous_types = {spell: _types_with_namesakes(self._types, spell) for spell in (repr, str)}
+        self._ambiguous_types = _types_with_namesakes(self._types)
         self._converted: dict[tuple[int, int, bool], tuple[StepData, State, Transition]] = {}
         self.lanes = tuple(self._node_name(value) for kind in self._types for value in kind.values())
 
@@ -314,11 +313,7 @@ class Participants:
     def _node_name(self, value: NodeValue) -> str:
         """Return a node's name, prefixed with its type if the nodes of another type have the same names."""
         kind = value._type
-        name, label = (
-            f"{kind.describe()} {spell(value)}" if kind in ambiguous else str(spell(value))
-            for spell, ambiguous in self._ambiguous_types.items()
-        )
-        return node_name(name, label)
+        return f"{kind.describe()} {value}" if kind in self._ambiguous_types else str(value)
 
     def _sole_party(self, step: Transition) -> str | None:
         """Return the model's only `Party`, if any, as the owner of a step with no node, except a fault or timer
@@ -359,6 +354,6 @@ def _omitted_on_error() -> OptionalStep:
     return OptionalStep("no cause", lambda _: None)
 
 
-def _types_with_namesakes(kinds: Sequence[NodeType], spell: Callable[[NodeValue], str]) -> list[NodeType]:
-    uses = Counter(spell(node) for kind in kinds for node in kind.values())
-    return [kind for kind in kinds if any(uses[spell(node)] > 1 for node in kind.values())]
+def _types_with_namesakes(kinds: Sequence[NodeType]) -> list[NodeType]:
+    uses = Counter(str(node) for kind in kinds for node in kind.values())
+    return [kind for kind in kinds if any(uses[str(node)] > 1 for node in kind.values())]

@@ -10,6 +10,7 @@ from typing import Any
 
 from quorate.data.trace import Data, StepData, Trace
 from quorate.execution.trace_files.trace_file import MAX_NESTING_DEPTH, metadata_from_data, read_field, read_strings
+from quorate.execution.trace_files.version_1 import mark_former_node_names
 
 ACTION_VAR, PICKS_VAR = "mbt::actionTaken", "mbt::nondetPicks"
 UNIT: Mapping[str, Any] = {"#tup": []}
@@ -48,13 +49,15 @@ def trace_from_itf(data: Any) -> Trace:
     is_open = reader.foreign and loop is not None and loop < len(steps) - 1 and steps[loop].state != steps[-1].state
     if loop is not None and (closing_step is not None or is_open):
         steps.append(replace(reader.read_action(closing_step or {}, len(steps)), state=steps[loop].state))
-    return Trace(
+    trace = Trace(
         model=read_field(meta, "source", str, optional=True) or "?",
         parameters={name: reader.read_field(states[0], name, "state 1") for name in parameters},
         steps=tuple(steps),
         loop=loop,
         **metadata_from_data(quorate_meta),
     )
+    # An ITF file without a version may be an export of version 1, or another tool's answer to one.
+    return mark_former_node_names(trace) if quorate_meta.get("version", 1) == 1 else trace
 
 
 class _ItfReader:

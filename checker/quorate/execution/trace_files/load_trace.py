@@ -15,8 +15,11 @@ MAX_TRACE_BYTES = 50_000_000
 """Enough for a few hundred thousand states."""
 
 
-def read_trace(path: Path) -> Trace:
-    """Read a trace in Quorate's format or in ITF. Raises UsageError, with the reason, if the file is invalid."""
+def read_trace(path: Path, *, renames_nodes: bool = True) -> Trace:
+    """Read a trace in Quorate's format or in ITF. Raises UsageError, with the reason, if the file is invalid.
+
+    `renames_nodes` is as for `trace_from_data`.
+    """
     text = read_input_text(path, MAX_TRACE_BYTES)
     try:
         data = json.loads(text, parse_float=_parse_float)
@@ -27,7 +30,7 @@ def read_trace(path: Path) -> Trace:
     except (RecursionError, ValueError):
         raise _invalid_trace_error(path, "its values are too large to read") from None
     try:
-        return trace_from_itf(data) if is_itf(data) else trace_from_data(data)
+        return trace_from_itf(data) if is_itf(data) else trace_from_data(data, renames_nodes=renames_nodes)
     except ValueError as error:
         raise _invalid_trace_error(path, str(error)) from None
 

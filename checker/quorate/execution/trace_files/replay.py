@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from quorate.data.trace import Trace
 from quorate.execution.rerun import rerun
 from quorate.execution.rerun_outcome import Rerun
+from quorate.execution.trace_files.version_1 import with_current_node_names
 from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.git_revisions import open_model
 
@@ -24,4 +25,6 @@ def replay_saved_trace(trace: Trace, spec: str, faults: FaultBudgets | None) -> 
     model = open_model(spec, faults)
     params = model._meta.settable_parameters()
     args = {name: value for name, value in trace.parameters.items() if name in params}
-    return TraceReplay(rerun(model(**args), trace), tuple(name for name in trace.parameters if name not in params))
+    instance = model(**args)
+    result = rerun(instance, with_current_node_names(trace, instance))
+    return TraceReplay(result, tuple(name for name in trace.parameters if name not in params))

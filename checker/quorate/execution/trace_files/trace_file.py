@@ -10,7 +10,6 @@ from typing import Any
 
 from quorate.data.divergence import EditedLine, VersionDivergence
 from quorate.data.errors import Span
-from quorate.data.node_names import collect_labels, restore_labels
 from quorate.data.trace import (
     DETAIL_PREFIX,
     VIOLATED_HEADING,
@@ -24,26 +23,31 @@ from quorate.data.trace import (
     UnhandledMessage,
 )
 from quorate.execution.trace_files.legacy_traces import upgrade_legacy_metadata
+from quorate.execution.trace_files.version_1 import apply_node_labels, mark_former_node_names
 from quorate.host.files import portable_path, safe_file_name
 
 FORMAT_NAME = "quorate-trace"
-FORMAT_VERSION = 1
+FORMAT_VERSION = 2
+"""Version 1 has other names for some nodes: see `version_1`."""
 MAX_NESTING_DEPTH = 50
 
 
 def trace_to_data(trace: Trace) -> dict[str, Any]:
     """Convert a trace to JSON data: the keys `format` and `version`, followed by the fields of `Trace`."""
-    data = {
+    return {
         "format": FORMAT_NAME,
-        "version": FORMAT_VERSION,
+        "version": format_version(trace),
         "model": trace.model,
         "parameters": dict(trace.parameters),
         **metadata_to_data(trace),
         "loop": trace.loop,
         "steps": [_step_to_data(step) for step in trace.steps],
     }
-    labels = collect_labels(data)
-    return data | ({"node_labels": labels} if labels else {})
+
+
+def format_version(trace: Trace) -> int:
+    """Return the version to write. A trace whose nodes could not be renamed keeps version 1, so that it replays."""
+    return 1 if trace._has_former_node_names else FORMAT_VERSION
 
 
 def metadata_to_data(trace: Trace) -> dict[str, Any]:
@@ -79,17 +83,26 @@ def trace_to_json(trace: Trace) -> str:
     return json.dumps(trace_to_data(trace), indent=2, ensure_ascii=False) + "\n"
 
 
-def trace_from_data(data: Any) -> Trace:
-    """Parse the output of `trace_to_data`. Raises ValueError with a description of any malformed part."""
+def trace_from_data(data: Any, *, renames_nodes: bool = True) -> Trace:
+    """Parse the output of `trace_to_data`. Raises ValueError with a description of any malformed part.
+
+    Without `renames_nodes`, the nodes in a file of version 1 keep the names that the file has.
+    """
     if not isinstance(data, dict) or data.get("format") != FORMAT_NAME:
         raise ValueError('it has no "format": "quorate-trace"')
-    if data.get("version") != FORMAT_VERSION:
-        raise ValueError(
-            f"its version is {data.get('version')!r}, but this release of Quorate reads version {FORMAT_VERSION}"
-        )
-    if labels := read_field(data, "node_labels", dict, optional=True):
+    version = data.get("version")
+    if version not in (1, FORMAT_VERSION):
+        raise ValueError(f"its version is {version!r}, but this release of Quorate reads 1 to {FORMAT_VERSION}")
+    if version == FORMAT_VERSION:
+        return _parse_trace(data)
+    labels = read_field(data, "node_labels", dict, optional=True)
+    if labels and renames_nodes:
         _require_strings(list(labels.values()), "node_labels")
-        data = restore_labels(data, labels)
+        return _parse_trace(apply_node_labels(data, labels))
+    return mark_former_node_names(_parse_trace(data))
+
+
+def _parse_trace(data: Mapping[str, Any]) -> Trace:
     steps = tuple(_step_from_data(step, index) for index, step in enumerate(read_field(data, "steps", list)))
     if not steps:
         raise ValueError("it has no steps")

@@ -19,8 +19,10 @@ def is_program_id(kind: NodeType, value: Any) -> bool:
     if not isinstance(value, str | int) or isinstance(value, bool):
         return False
     text = str(value)
-    number = text.removeprefix(kind.prefix)
-    return not (text.startswith(kind.prefix) and number.isdecimal() and number != "0")
+    # Existing logs may have ids such as `c17` for a type whose nodes were n1, n2, ….
+    prefix = kind.former_prefix or kind.prefix
+    number = text.removeprefix(prefix)
+    return not (text.startswith(prefix) and number.isdecimal() and number != "0")
 
 
 def parse_node_name(kind: NodeType, value: Any) -> str | None:

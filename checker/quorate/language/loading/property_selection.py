@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from quorate.data.errors import ParameterError, did_you_mean
-from quorate.data.node_names import label_of
 from quorate.language.model import Model, derive_model, with_history
 from quorate.language.properties.base import Property
 
@@ -13,6 +12,11 @@ from quorate.language.properties.base import Property
 def non_temporal_properties(properties: Sequence[Property]) -> tuple[Property, ...]:
     """Return the properties of single states and steps, which the search itself evaluates."""
     return tuple(prop for prop in properties if not prop.is_temporal)
+
+
+def renamed_properties(properties: Iterable[Property]) -> dict[str, str]:
+    """Map each name of an instance that has changed since version 1.6, such as `served(n1)`, to `served(c1)`."""
+    return {prop._former_name: prop.name for prop in properties if prop._former_name not in ("", prop.name)}
 
 
 def select_properties(model: Model, names: Sequence[str] | None, *, temporal: bool = True) -> tuple[Property, ...]:
@@ -23,8 +27,8 @@ def select_properties(model: Model, names: Sequence[str] | None, *, temporal: bo
     declared = {prop.name: prop for prop in model._meta.model_properties()}
     if names is None:
         return tuple(declared.values()) if temporal else non_temporal_properties(tuple(declared.values()))
-    by_label = {label_of(name): name for name in declared}
-    names = [name if name in declared else by_label.get(name, name) for name in names]
+    renamed = renamed_properties(declared.values())
+    names = [renamed.get(name, name) for name in names]
     # The bare name of a property template selects all of its instances, `name(...)`.
     expanded = {name: [key for key in declared if key.startswith(f"{name}(")] for name in names if name not in declared}
     names = [key for name in names for key in expanded.get(name) or [name]]

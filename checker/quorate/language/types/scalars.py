@@ -7,7 +7,6 @@ import functools
 from collections.abc import Iterable
 from typing import Any
 
-from quorate.data.node_names import label_of, node_name
 from quorate.language.params import Expression
 from quorate.language.types.base import Type
 
@@ -169,8 +168,8 @@ class NodeType(Type):
     is_scalar = True
     is_stored_unnamed = False
     """True if fingerprints omit the type's name, as they did up to version 1.3."""
-    display_prefix: str | None = None
-    """The prefix that reports show, if it is not `prefix`."""
+    former_prefix: str | None = None
+    """The prefix that files of version 1.6 and earlier have, if it is not `prefix`. Input may still use it."""
 
     def __init__(self, n: int, *, symmetric: bool = True, prefix: str = "n", is_party: bool = False) -> None:
         self.n, self.symmetric, self.prefix, self.is_party = n, symmetric, prefix, is_party
@@ -181,8 +180,8 @@ class NodeType(Type):
         return self.n
 
     def key(self) -> tuple[Any, ...]:
-        # Caches are keyed by type, and must not hand out the nodes of a type that stores them under other names.
-        return (self.n, self.name, self.symmetric, *([self.prefix] if self.display_prefix else []))
+        # Stored fingerprints include the former prefix.
+        return (self.n, self.name, self.symmetric, *([self.former_prefix] if self.former_prefix else []))
 
     def __repr__(self) -> str:
         # A stored search of format 1 is compared by this text.
@@ -197,8 +196,11 @@ class NodeType(Type):
 
     def label(self, index: int) -> str:
         """Return the name of the node with a zero-based index."""
-        number = "" if self.is_party else index + 1
-        return node_name(f"{self.prefix}{number}", f"{self.display_prefix or self.prefix}{number}")
+        return self.prefix if self.is_party else f"{self.prefix}{index + 1}"
+
+    def former_label(self, index: int) -> str:
+        """Return the name that fingerprints, and files of version 1.6 and earlier, have for a node."""
+        return (self.former_prefix or self.prefix) + self.label(index).removeprefix(self.prefix)
 
     @property
     def cardinality(self) -> int:
@@ -220,7 +222,7 @@ class NodeType(Type):
 
     def from_data(self, data: Any) -> Any:
         for value in self.values():
-            if data in (repr(value), str(value)):
+            if data in (self.label(value.index), self.former_label(value.index)):
                 return value
         raise self._range_fault(data)
 
@@ -228,6 +230,11 @@ class NodeType(Type):
 def node_types(types: Iterable[Type]) -> list[NodeType]:
     """Return the distinct node types in `types`, in order."""
     return list(dict.fromkeys(kind for kind in types if isinstance(kind, NodeType)))
+
+
+def former_text(value: Any) -> str:
+    """Return `str(value)` as fingerprints, and files of version 1.6 and earlier, have it."""
+    return value._type.former_label(value.index) if isinstance(value, NodeValue) else str(value)
 
 
 @functools.total_ordering
@@ -257,6 +264,3 @@ class NodeValue:
 
     def __repr__(self) -> str:
         return self._type.label(self.index)
-
-    def __str__(self) -> str:
-        return label_of(repr(self))

@@ -12,6 +12,7 @@ from quorate.data.errors import UsageError
 from quorate.data.nouns import pluralize
 from quorate.data.quantities import parse_count
 from quorate.execution.trace_files.load_trace import read_trace
+from quorate.execution.trace_files.version_1 import with_current_node_names
 from quorate.execution.trace_model import model_for_trace
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.loading.parameter_sweeps import parse_parameters
@@ -59,7 +60,7 @@ class GraphCommand:
     def run(self) -> int:
         trace = None if self.options.around is None else read_trace(self.options.around)
         instance = self._instantiate_model(trace)
-        graph = self._build_graph(instance, trace)
+        graph = self._build_graph(instance, None if trace is None else with_current_node_names(trace, instance))
         if self.format in DRAWING_FORMATS and graph.radius == 0:
             graph = fold_side_branches(graph)
         content = self._serialize(graph, self._reproduce_command(instance))

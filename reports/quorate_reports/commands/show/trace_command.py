@@ -16,6 +16,7 @@ from quorate.execution.trace_files.load_trace import read_trace
 from quorate.execution.trace_files.replay import TraceReplay, replay_saved_trace
 from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.execution.trace_files.trace_model_lookup import is_shipped_model, resolve_trace_model
+from quorate.execution.trace_files.version_1 import with_current_node_names
 from quorate.execution.trace_model import model_for_trace
 from quorate.extension_table import load_hook
 from quorate.host import shell
@@ -155,14 +156,18 @@ def _export_state_graph(trace: Trace, spec: str | None, faults: FaultBudgets | N
     from quorate_reports.diagrams.state_graph.dot import trace_graph_to_dot
 
     model = open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL"))
-    dot = trace_graph_to_dot(trace, failure_graph(model_for_trace(model(**dict(trace.parameters)), trace), trace))
+    instance = model_for_trace(model(**dict(trace.parameters)), trace)
+    trace = with_current_node_names(trace, instance)
+    dot = trace_graph_to_dot(trace, failure_graph(instance, trace))
     return dot.encode(errors="backslashreplace")
 
 
 def _export_sql_script(trace: Trace, spec: str | None, faults: FaultBudgets | None) -> bytes:
     """Return SQL that reproduces the trace in a real database. Raises UsageError if the model has no database."""
     model_class = open_model(*resolve_trace_model(trace, spec, faults, hint="--model MODEL"))
-    script: str = load_hook(EXPORT_SQL)(trace, model_class(**dict(trace.parameters)), failure_label(trace))
+    instance = model_class(**dict(trace.parameters))
+    trace = with_current_node_names(trace, instance)
+    script: str = load_hook(EXPORT_SQL)(trace, instance, failure_label(trace))
     return script.encode(errors="backslashreplace")
 
 
@@ -226,7 +231,8 @@ def _explain_step(options: ShowOptions, page: TextPage, errors: TextPage, trace:
     model_name, faults = resolve_trace_model(trace, spec, options.faults, hint=shell_command("show", example))
     fmt = resolve_format(options, ("text", "json"))
     model = open_model(model_name, faults)
-    attempts = attempt_step(model_for_trace(model(**dict(trace.parameters)), trace), trace, options.why, options.at)
+    instance = model_for_trace(model(**dict(trace.parameters)), trace)
+    attempts = attempt_step(instance, with_current_node_names(trace, instance), options.why, options.at)
     text = page if options.out is None else TextPage.in_memory(page.width)
     if fmt == "json":
         text.verbatim(json.dumps(attempts_to_data(attempts), indent=2, ensure_ascii=False))

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from quorate.compiler.ir_walk import once_per_object
-from quorate.data.node_names import labeled
 from quorate.data.nouns import name_words
 from quorate.data.trace import RECIPIENT_FIELDS, Data, Fault, StepData, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import (
@@ -72,7 +71,6 @@ HEAL_KEY = ""
 
 def build_diagram(trace: Trace, view: StateView | None = None) -> SequenceDiagram:
     """Build the sequence diagram of a trace, showing only the variables in `view` if it is given."""
-    trace, view = labeled((trace, view))
     return _DiagramBuilder(with_actors(trace), view or StateView.default(trace)).build()
 
 

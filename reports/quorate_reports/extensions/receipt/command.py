@@ -33,7 +33,9 @@ from quorate_reports.cli.options import (
 )
 from quorate_reports.cli.progress import StatusLine
 from quorate_reports.cli.save_trace import default_out_folder
+from quorate_reports.extensions.receipt.compare import FORMAT_VERSION
 from quorate_reports.extensions.receipt.format_1 import is_format_1, to_format_1
+from quorate_reports.extensions.receipt.format_2 import to_format_2
 from quorate_reports.extensions.receipt.render import receipt_to_data, receipt_to_markdown, write_receipt
 from quorate_reports.extensions.receipt.run_pytest import run_conformance_tests
 from quorate_reports.extensions.receipt.verify import (
@@ -128,6 +130,10 @@ class ReceiptCommand:
         reject_outside_paths([split_spec(options.model)[0], *options.code])
         receipt = self._build_receipt(options)
         data = receipt_to_data(receipt, saved["reproduce"])
+        if saved.get("format") == FORMAT_VERSION:
+            return data
+        model = find_model(options.model)
+        data = to_format_2(model(**parse_parameters(model, options.parameters).points[0]), data)
         return to_format_1(receipt, data) if is_format_1(saved) else data
 
     def _build_receipt(self, options: ReceiptOptions) -> Receipt:

@@ -9,7 +9,7 @@ from typing import Any
 
 from quorate_reports.extensions.receipt.format_1 import is_format_1
 
-FORMAT_VERSION = 2
+FORMAT_VERSION = 3
 """The format of saved receipts. If a claim's keys or wording change, raise it and add a module like `format_1`."""
 CLAIM_LABELS = {
     "format": "format number",

@@ -92,15 +92,15 @@ def test_the_count_is_a_parameter(place):
     assert [len(model(**values).Server) for values in ({}, {"Server": 4}, {})] == [3, 4, 3]
 
 
-def test_data_keeps_the_default_names_and_a_saved_trace_keeps_the_labels():
+def test_a_node_has_the_same_name_in_python_json_and_text():
     model = find_model(write_lock(TYPES, "pass"))()
-    assert (repr(model.Client[1]), str(model.Client[1])) == ("n2", "c2")
+    assert (repr(model.Client[1]), str(model.Client[1])) == ("c2", "c2")
     trace = api.check(model).trace
     data = json.loads(json.dumps(trace_to_data(trace)))
-    assert data["steps"][1]["arguments"] == {"s": "n1", "c": "n1"}
-    assert trace[1].arguments.c == "n1"
+    assert data["steps"][1]["arguments"] == {"s": "s1", "c": "c1"}
+    assert trace[1].arguments.c == "c1"
     assert "give(s=s1, c=c1)" in str(trace)
-    assert str(trace_from_data(data)) == str(trace)
+    assert trace_from_data(data) == trace
 
 
 @pytest.mark.slow
@@ -129,11 +129,11 @@ def test_an_imported_type_keeps_the_name_of_its_definition():
     assert len(model(Server=4).Server) == 4
 
 
-def test_a_quantified_property_keeps_its_name_and_accepts_its_label():
+def test_a_quantified_property_is_selected_by_its_former_name_too():
     body = "@eventually(c=Client)\n    def enters(self, c):\n        return c in self.inside"
     model = find_model(write_lock(TYPES, body))()
     for name in ("enters(n2)", "enters(c2)"):
-        assert [prop.name for prop in select_properties(model, [name])] == ["enters(n2)"]
+        assert [prop.name for prop in select_properties(model, [name])] == ["enters(c2)"]
 
 
 def test_types_of_equal_size_are_distinct():

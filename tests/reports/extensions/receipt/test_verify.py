@@ -105,7 +105,7 @@ def test_digest_ignores_line_endings(lock, ending):
 
 @pytest.mark.parametrize(
     "edit",
-    [{"format": 3}, {"rows": [1]}, {"teeth": 1}]
+    [{"format": 4}, {"rows": [1]}, {"teeth": 1}]
     + [{"reproduce": text} for text in ("", "quorate receipt 'a", "quorate receipt -q", "echo a lock.py")],
 )
 def test_unreadable_receipt_is_usage_error(quorate, lock, edit):

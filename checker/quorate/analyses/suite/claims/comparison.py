@@ -23,6 +23,7 @@ from quorate.analyses.suite.claims.code_comparison import CodeComparison, rule_t
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings, PropertyEdit
 from quorate.analyses.suite.claims.setting import narrower_setting
 from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.former_names import with_current_record_names
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ParameterRange
@@ -95,13 +96,13 @@ def claims_record(outcome: CheckOutcome, like: CheckRecord) -> CheckRecord:
 def find_record(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> CheckRecord | None:
     """Return the record of a check, or else that of a check with the same `name` in the suite and other options."""
     if check.name in records:
-        return records[check.name]
+        return with_current_record_names(records[check.name], check)
     for key, record in records.items():
         # The label of a point in a sweep ends with its values.
         if check.title and record.title in (check.label, check.title):
             old_model = record.claims[0].model if record.claims else ""
             is_only_moved = key.replace(old_model, portable_path(check.model), 1) == check.name
-            return record if is_only_moved else replace(record, counts=None)
+            return with_current_record_names(record if is_only_moved else replace(record, counts=None), check)
     return None
 
 

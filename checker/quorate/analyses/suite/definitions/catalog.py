@@ -16,9 +16,11 @@ def property_fingerprints(source: ModelSource, names: Iterable[str]) -> dict[str
     """Return the fingerprint of each named property, lemma or instance of a quantified property."""
     metadata = type(source.model)._meta
     declared = {prop.name: prop for prop in (*metadata.model_lemmas(), *metadata.model_properties())}
+    # Baselines have the fingerprint of an instance with the former names of its nodes.
+    former_names = {prop.name: prop._former_name for prop in source.model._meta.model_properties()}
     fingerprints = {}
     for name in names:
-        base, _, arguments = name.partition("(")
+        base, _, arguments = (former_names.get(name) or name).partition("(")
         # A result such as `deadlock` has no declaration.
         fingerprints[name] = source.fingerprint(name, declared.get(name) or (declared.get(base, base), arguments))
     return fingerprints

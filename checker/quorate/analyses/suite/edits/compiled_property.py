@@ -47,7 +47,7 @@ def _digest(model: Model, system: ir.System, renamed: Mapping[str, str]) -> str:
 
 
 class _VersionDigester(StableDigester):
-    """A digester that ignores the names under which nodes are stored."""
+    """A digester that ignores the former names of nodes."""
 
     def _describe_object(self, value: Any) -> str:
         return self.digest(type_key(value)) if isinstance(value, Type) else super()._describe_object(value)

@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
 from typing import Any, NamedTuple
 
-from quorate.data.node_names import label_of
 from quorate.data.trace import BlockedStep, Trace
 from quorate.execution.explanation.causes.cells import variable_cell
 from quorate.execution.explanation.causes.value_lines import cell_name, cells_along
@@ -124,7 +123,7 @@ class _BlockedStepSearch:
 
     def _concerns_property(self, candidate: _BlockedChoice) -> bool:
         """Return True if a step and the violated property share a node, as `vote(s2)` and `votes(s2)` do."""
-        _, _, arguments = label_of(self._trace.property or "").partition("(")
+        _, _, arguments = (self._trace.property or "").partition("(")
         nodes = {show_value(value) for value in candidate.replay.arguments.values() if isinstance(value, NodeValue)}
         return not nodes.isdisjoint(re.findall(r"\w+", arguments))
 
