@@ -98,6 +98,8 @@ def _writer_lock(temporary: Path) -> Iterator[None]:
     Where there are no such locks, only the exclusive creation of the temporary file excludes them.
     """
     path = temporary.with_suffix(".lock")
+    # A missing folder must raise FileNotFoundError here, because filelock would create it.
+    path.parent.stat()
     with ExitStack() as release:
         try:
             # Imported lazily, because the browser build does not have it.

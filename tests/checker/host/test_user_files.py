@@ -137,6 +137,13 @@ def test_read_only_file_is_kept(file, replaces):
     assert_untouched(file)
 
 
+@pytest.mark.parametrize("replaces", [b"old", "nothing", "output"])
+def test_missing_folder_is_not_created(tmp_path, replaces):
+    with pytest.raises(FileNotFoundError):
+        write_user_file(tmp_path / "missing" / "notes.txt", b"new", replaces=replaces)
+    assert list(tmp_path.iterdir()) == []
+
+
 def test_hard_links_are_not_separated(file):
     file.with_name("twin").hardlink_to(file)
     with pytest.raises(OSError, match="hard links"):
