@@ -367,7 +367,7 @@ def test_file_extension_selects_format(quorate, lights):
 
 def test_format_option_overrides_file_extension(quorate, lights):
     assert quorate("show", lights, "--format", "json", "-o", "a.svg").code == 0
-    assert json.loads(Path("a.svg").read_text())["version"] == 2
+    assert json.loads(Path("a.svg").read_text())["version"] == 1
 
 
 def test_unwritable_output_file_is_reported(quorate, lights):

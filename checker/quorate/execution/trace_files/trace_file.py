@@ -47,7 +47,7 @@ def trace_to_data(trace: Trace) -> dict[str, Any]:
 
 def format_version(trace: Trace) -> int:
     """Return the version to write. A trace whose nodes could not be renamed keeps version 1, so that it replays."""
-    return 1 if trace._has_former_node_names else FORMAT_VERSION
+    return 1 if trace.has_former_node_names else FORMAT_VERSION
 
 
 def metadata_to_data(trace: Trace) -> dict[str, Any]:

@@ -36,12 +36,12 @@ def apply_node_labels(data: Any, labels: Mapping[str, str], path: str = "") -> A
 def mark_former_node_names(trace: Trace) -> Trace:
     """Mark a trace for `with_current_node_names` if it mentions a name that may have changed."""
     texts = map(repr, (trace.property, trace.fault, *trace.steps))
-    return replace(trace, _has_former_node_names=any(map(FORMER_NODE_NAME.search, texts)))
+    return replace(trace, has_former_node_names=any(map(FORMER_NODE_NAME.search, texts)))
 
 
 def with_current_node_names(trace: Trace, model: Model) -> Trace:
     """Rename the nodes in the parts of a marked trace that a replay reads: its property, steps and fault."""
-    if not trace._has_former_node_names:
+    if not trace.has_former_node_names:
         return trace
     meta = model_for_trace(model, trace)._meta
     argument_types = {action.name: action.arg_types for action in meta.actions}
@@ -60,7 +60,7 @@ def with_current_node_names(trace: Trace, model: Model) -> Trace:
         arguments = _renamed_values(fault.arguments, argument_types.get(fault.action, {}))
         fault = replace(fault, action=names.get(fault.action, fault.action), arguments=arguments)
     name = names.get(trace.property or "", trace.property)
-    return replace(trace, property=name, steps=tuple(steps), fault=fault, _has_former_node_names=False)
+    return replace(trace, property=name, steps=tuple(steps), fault=fault, has_former_node_names=False)
 
 
 def _renamed_values(values: Mapping[str, Data], kinds: Mapping[str, Type]) -> dict[str, Data]:
