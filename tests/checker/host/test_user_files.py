@@ -46,6 +46,7 @@ def test_killed_writer_does_not_block_the_next(file, event):
     """Regression: the temporary file was the lock, and stayed behind."""
     script = f"""
 import os, pathlib, sys
+import filelock  # some releases delete a temporary file when they are imported
 from quorate.host.user_files import write_user_file
 sys.addaudithook(lambda event, _: event == {event!r} and os._exit(9))
 write_user_file(pathlib.Path(sys.argv[1]), b"killed", replaces=b"old")
