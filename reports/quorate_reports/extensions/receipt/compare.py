@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-FORMAT_VERSION = 2
+FORMAT_VERSION = 3
 """The format of saved receipts. If a claim's keys or wording change, raise it and add a module like `format_1`."""
 KEYS_SINCE_FORMAT_2 = {"format", "digest_method"}
 CLAIM_LABELS = {
