@@ -128,7 +128,9 @@ class _BaseReview:
         """Add the losses of the checks and properties that the base gained after its baseline was written."""
         previous = self.previous
         declared = declared_checks(suite, previous.revision(suite.path))
-        self.lost += () if suite.unloadable else removed_checks(suite, declared).values()
+        # The recorded checks have been compared already, and only a record shows that a check has a new key.
+        only_declared = {name: record for name, record in declared.items() if name not in records}
+        self.lost += () if suite.unloadable else removed_checks(suite, only_declared).values()
         unrecorded = {}
         for outcome in passed:
             check = outcome.check

@@ -21,7 +21,7 @@ from quorate.analyses.suite.claim import LostClaim
 from quorate.analyses.suite.claims.comparison import (
     compare_with_record,
     find_record,
-    key_before_move,
+    former_key,
     newly_big_checks,
     removed_checks,
 )
@@ -146,8 +146,10 @@ class SuiteBaselines:
             removed = {} if result.is_partial or suite.unloadable else self.removed_checks(suite)
             accepted = (*removed.values(), *(loss for outcome in outcomes for loss in outcome.accepted))
             accepted += tuple(newly_big_checks(suite, self.by_suite[suite.path].records))
-            moved = (key_before_move(outcome.check, self.by_suite[suite.path].records) for outcome in outcomes)
-            updates.append(update_baseline(suite, outcomes, [*removed, *filter(None, moved)], accepted))
+            former = {former_key(outcome.check, self.by_suite[suite.path].records) for outcome in outcomes}
+            # Another check may still have that key.
+            former -= {check.name for check in suite.checks}
+            updates.append(update_baseline(suite, outcomes, [*removed, *filter(None, former)], accepted))
         notes = [f"{old.damage}; it was regenerated" for old in self.by_suite.values() if old.damage]
         return replace(result, updates=tuple(updates), notes=(*result.notes, *notes))
 
@@ -155,7 +157,7 @@ class SuiteBaselines:
         baseline = self.by_suite[outcome.check.origin.suite]
         if baseline.version is None or outcome.check_to_add or outcome.error or not outcome.has_run:
             return False
-        if key_before_move(outcome.check, baseline.records):
+        if former_key(outcome.check, baseline.records):
             return False
         # Earlier versions record only searches.
         return (

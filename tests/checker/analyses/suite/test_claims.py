@@ -279,6 +279,19 @@ def test_names_select_checks_and_folders_and_leave_json_names_alone(quorate):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("title", ["", 'name = "lock"\n'])
+@pytest.mark.parametrize(("clients", "is_lost"), [(2, False), (3, True)])
+def test_check_may_name_a_former_default(title, clients, is_lost):
+    run(SEARCH + title, update=True).assert_verified()
+    edit("Param(2,", "Param(3,")
+    result = run(SEARCH + title + f"parameters = {{ clients = {clients} }}\n")
+    assert bool(result.lost_claims) == is_lost
+    assert result.exit_code == (Exit.VACUOUS if is_lost else Exit.HOLDS)
+    run(update=True)
+    assert list(read_baseline(LOCK).records) == [f"lock.py -p clients={clients}"]
+
+
+@pytest.mark.slow
 def test_python_proof_generalizes_the_parameters_that_are_not_given():
     options = {"properties": ["unique"], "workers": 1}
     lock = find_model("lock.py")

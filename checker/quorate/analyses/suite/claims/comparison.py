@@ -23,6 +23,7 @@ from quorate.analyses.suite.claims.code_comparison import CodeComparison, rule_t
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings, PropertyEdit
 from quorate.analyses.suite.claims.setting import narrower_setting
 from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.config_schema import format_parameter
 from quorate.analyses.suite.former_names import with_current_record_names
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.data.errors import join_names
@@ -95,8 +96,9 @@ def claims_record(outcome: CheckOutcome, like: CheckRecord) -> CheckRecord:
 
 def find_record(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> CheckRecord | None:
     """Return the record of a check, or else that of a check with the same `name` in the suite and other options."""
-    if check.name in records:
-        return with_current_record_names(records[check.name], check)
+    own_key = check.name if check.name in records else _key_with_default(check, records)
+    if own_key is not None:
+        return with_current_record_names(records[own_key], check)
     for key, record in records.items():
         # The label of a point in a sweep ends with its values.
         if check.title and record.title in (check.label, check.title):
@@ -106,10 +108,26 @@ def find_record(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> CheckR
     return None
 
 
-def key_before_move(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> str | None:
-    """Return the key under which a named check was recorded before its model's file was renamed, if it was."""
+def former_key(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> str | None:
+    """Return the key under which the same check was recorded, if that differs from its current key."""
     if check.name in records:
         return None
+    return _key_with_default(check, records) or _key_before_move(check, records)
+
+
+def _key_with_default(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> str | None:
+    """Return the key of a record that omits one parameter of a check, because the check's value was the default."""
+    for name, value in check.parameters.items():
+        others = {other: text for other, text in check.parameters.items() if other != name}
+        key = replace(check, parameters=others).name
+        claims = records.get(key, CheckRecord()).claims
+        if claims and all(format_parameter(claim.scope.fixed.get(name)) == value for claim in claims):
+            return key
+    return None
+
+
+def _key_before_move(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> str | None:
+    """Return the key under which a named check was recorded before its model's file was renamed, if it was."""
     file = portable_path(split_spec(check.model)[0])
     for key, record in records.items():
         if record.title == check.label and record.claims:
@@ -132,7 +150,7 @@ def newly_big_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> list[L
 
 def removed_checks(suite: Suite, records: Mapping[str, CheckRecord]) -> dict[str, LostClaim]:
     """Return, by name, the recorded checks that a suite no longer has."""
-    names = {key_before_move(check, records) or check.name for check in suite.checks}
+    names = {former_key(check, records) or check.name for check in suite.checks}
     labels = {name: record.title or name for name, record in records.items() if name not in names}
     # A check that keeps its `name` in the suite gets another key if its options change.
     titles = {check.label for check in suite.checks}
