@@ -4,6 +4,7 @@ Regression: reports printed "false: not all of these hold:" above conditions tha
 """
 
 import ast
+import json
 import random
 import re
 from collections import Counter
@@ -156,6 +157,7 @@ def test_true_conditions_are_not_labeled_false(suffix, tmp_path):
 def test_heading_in_legacy_trace_file_is_corrected(tmp_path, quorate):
     trace, path = check(Sample()).verdict.trace, tmp_path / "old.trace.json"
     replace(trace, reasons=("i = n1, j = n2: not all of these hold:", *trace.reasons[1:])).save(path)
+    path.write_text(json.dumps(json.loads(path.read_text()) | {"version": 1}))
     assert (
         "\n  Violated for i = n1, j = n2, because all of these hold:" in quorate("show", str(path), "--as", "list").out
     )

@@ -12,7 +12,6 @@ from quorate.data.divergence import EditedLine, VersionDivergence
 from quorate.data.errors import Span
 from quorate.data.trace import (
     DETAIL_PREFIX,
-    VIOLATED_HEADING,
     BlockedStep,
     Data,
     Fault,
@@ -22,7 +21,6 @@ from quorate.data.trace import (
     Trace,
     UnhandledMessage,
 )
-from quorate.execution.trace_files.legacy_traces import upgrade_legacy_metadata
 from quorate.execution.trace_files.version_1 import apply_node_labels, mark_former_node_names
 from quorate.host.files import portable_path, safe_file_name
 
@@ -120,12 +118,15 @@ def _parse_trace(data: Mapping[str, Any]) -> Trace:
 
 def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
     """Parse the output of `metadata_to_data` into keyword arguments for `Trace`. Raises ValueError if malformed."""
-    data = upgrade_legacy_metadata(data)
+    if data.get("version") != FORMAT_VERSION:
+        from quorate.execution.trace_files.legacy_traces import upgrade_legacy_metadata
+
+        data = upgrade_legacy_metadata(data)
     fault = read_field(data, "fault", dict, optional=True)
     return {
         "kind": read_field(data, "kind", str),
         "property": read_field(data, "property", str, optional=True),
-        "reasons": tuple(map(_fix_legacy_heading, read_strings(data, "reasons"))),
+        "reasons": read_strings(data, "reasons"),
         "summary": _read_summary(data),
         "decided_by": read_decided_by(data),
         "reproduce": read_field(data, "reproduce", str, optional=True),
@@ -418,12 +419,3 @@ def trace_file_stem(trace: Trace) -> str:
 def sanitize_file_name(text: str) -> str:
     """Turn text into a safe file name, keeping only letters, digits, `-`, `_`, `=`, `.` and `,`."""
     return safe_file_name(re.sub(r"[^\w=.,-]+", "-", text).strip("-.") or "trace")
-
-
-def _fix_legacy_heading(reason: str) -> str:
-    """Replace the incorrect heading "not all of these hold:" that earlier releases saved in a trace's explanation."""
-    bindings, heading, _ = reason.partition("not all of these hold:")
-    if not heading:
-        return reason
-    qualifier = f" for {bindings.removesuffix(': ')}," if bindings else ""
-    return f"{VIOLATED_HEADING}{qualifier} because all of these hold:"
