@@ -53,6 +53,12 @@ def test_report_names_the_property_that_needs_another_class(options, quorate):
     assert "convergence" in outcome.out
 
 
+@pytest.mark.parametrize("arguments", [["gossip:Gossip"], ["gossip", "--faults", "crash=1"]], ids=" ".join)
+def test_the_omission_does_not_depend_on_the_spelling(arguments, quorate):
+    report = json.loads(quorate("check", *arguments, "--no-z3", "--format", "json").out)
+    assert report["unchecked_properties"] == ["convergence"]
+
+
 @pytest.mark.parametrize("arguments", [["gossip:Convergence"], ["gossip", "--only", "owner_is_ahead"]], ids=" ".join)
 def test_a_chosen_class_or_property_omits_nothing(arguments, quorate):
     assert "unchecked_properties" not in json.loads(quorate("check", *arguments, "--no-z3", "--format", "json").out)

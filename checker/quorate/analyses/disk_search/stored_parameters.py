@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from quorate.analyses.disk_search.search_directory import METADATA_FILE, read_json
+from quorate.analyses.disk_search.search_directory import FORMAT_VERSION, METADATA_FILE, read_json
 from quorate.language.faults.injection import BUDGET_PARAMS
 from quorate.language.model import Model, as_model_instance
 
@@ -17,7 +17,7 @@ def instance_to_resume(model: type[Model], folder: Path, given: Mapping[str, Any
     This only selects an instance. The comparison of the resume keys still decides whether the search may continue.
     """
     metadata = read_json(folder / METADATA_FILE)
-    if metadata is None or metadata["model"] != model.__name__:
+    if metadata is None or metadata.get("format", 1) > FORMAT_VERSION or metadata["model"] != model.__name__:
         return model(**given) if given else as_model_instance(model)
     restorable = model._meta.settable_parameters().keys() - given.keys() - _injected_budgets(model)
     stored = {name: value for name, value in metadata["parameters"].items() if name in restorable}

@@ -20,6 +20,7 @@ from quorate.analyses.suite.claims.comparison import (
     compare_counts,
     find_lost_claims,
     find_record,
+    former_key,
     newly_big_checks,
     removed_checks,
     with_differing_actions,
@@ -134,9 +135,12 @@ class _BaseReview:
         unrecorded = {}
         for outcome in passed:
             check = outcome.check
-            is_comparable = check.name in declared and check.expects_to_hold and not outcome.departures
+            key = former_key(check, records) or check.name
+            is_comparable = (
+                (key in declared or check.name in declared) and check.expects_to_hold and not outcome.departures
+            )
             if is_comparable and outcome.claims and previous.is_users_model(check) and previous.has_edits(check):
-                record = unrecorded_claims(outcome, previous.of(check).load(), records.get(check.name, CheckRecord()))
+                record = unrecorded_claims(outcome, previous.of(check).load(), records.get(key, CheckRecord()))
                 if record.claims:
                     unrecorded[check.name] = record
         self.examine_edits(unrecorded, passed, [previous])

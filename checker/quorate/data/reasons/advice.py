@@ -82,6 +82,14 @@ class UntakenActions:
 
 
 @dataclass(frozen=True)
+class ParametersFromFolder:
+    """The `stored` parameter values of a resumed search that differ from the model's `defaults`, both as text."""
+
+    stored: str
+    defaults: str
+
+
+@dataclass(frozen=True)
 class SuggestInvariant:
     """A note that the model has no properties, with an example invariant over `variable`."""
 
@@ -140,6 +148,7 @@ class BigChecksSkipped:
 AdviceNote: TypeAlias = (
     ExpectedViolationMissed
     | UntakenActions
+    | ParametersFromFolder
     | SuggestInvariant
     | LargestVariable
     | TemporalNotSimulated
@@ -168,6 +177,8 @@ def describe_note(note: AdviceNote) -> str:
             return f"{model} has a deliberate bug: it violates {name} with {at}"
         case UntakenActions(actions):
             return f"Never taken: {join_names(actions)}"
+        case ParametersFromFolder(stored, defaults):
+            return f"The resumed search uses {stored}. A new search would use {defaults}."
         case SuggestInvariant(variable):
             return EXAMPLE_INVARIANT.format(variable)
         case LargestVariable(variable):

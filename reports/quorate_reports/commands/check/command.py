@@ -10,7 +10,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, assert_never
 
 from quorate.data.errors import Exit, QuorateError, UsageError
-from quorate.data.reasons.advice import ExpectedViolationMissed, HiddenBugWarning, SuggestedCommand, SuggestInvariant
+from quorate.data.reasons.advice import (
+    AdviceNote,
+    ExpectedViolationMissed,
+    HiddenBugWarning,
+    SuggestedCommand,
+    SuggestInvariant,
+)
 from quorate.data.results import CheckResult
 from quorate.data.verdict import Inconclusive, Violated, exit_code, worst_verdict
 from quorate.execution.trace_files.trace_file import sanitize_file_name
@@ -23,6 +29,7 @@ from quorate_reports.cli.error_handling import write_error
 from quorate_reports.cli.options import parameter_hint, shell_command
 from quorate_reports.cli.save_trace import require_report_file
 from quorate_reports.commands.check.next_commands import limit_suggestions, suggest_next_steps, suggest_reduce
+from quorate_reports.commands.check.notes import stored_parameters_notes
 from quorate_reports.commands.check.options import CheckOptions
 from quorate_reports.commands.check.run_check import CheckRun, CheckRunner
 from quorate_reports.commands.check.state_layout import layout_to_data, write_layout
@@ -49,6 +56,7 @@ class CheckCommand:
         self.options, self.page, self.errors, self.interrupted = options, page, errors, interrupted
         self.start_time = time.perf_counter()
         self.outcomes: list[CheckRun | ErroredCheck] = []
+        self.notes: tuple[AdviceNote, ...] = ()
         self.runner = CheckRunner(options, errors, interrupted)
 
     def run(self) -> int:
@@ -83,7 +91,9 @@ class CheckCommand:
         from quorate.analyses.disk_search.stored_parameters import instance_to_resume
 
         # Without `-p`, the point of a broken variant holds only its defaults.
-        return instance_to_resume(model, self.options.store, point if self.options.parameters else {})
+        instance = instance_to_resume(model, self.options.store, point if self.options.parameters else {})
+        self.notes = stored_parameters_notes(instance, model(**point))
+        return instance
 
     def _run_in_format(self, check: Callable[[], int]) -> int:
         """Call `check` and write its report in the format that `--format` selects."""
@@ -126,7 +136,8 @@ class CheckCommand:
         return code
 
     def _run_single(self, instance: Model) -> int:
-        run = self.runner.save_html_report(self.runner.check(instance, self.runner.out_folder()))
+        run = self.runner.check(instance, self.runner.out_folder())
+        run = self.runner.save_html_report(replace(run, notes=(*self.notes, *run.notes)))
         self.outcomes.append(run)
         if self.options.is_json:
             self._write_json(_check_run_to_data(run))

@@ -79,6 +79,13 @@ def test_base_notices_losses_that_were_never_recorded():
     assert subjects == {'the check "large"', "safe", "extra", "the assertion 'up' in step"}
 
 
+@pytest.mark.parametrize(("model", "lost"), [(MODEL + EXTRA, set()), (MODEL, {"extra"})], ids=["kept", "removed"])
+def test_base_follows_a_check_that_names_its_default(model, lost):
+    commit(MODEL + EXTRA)
+    commit(model, SUITE + "parameters = { top = 2 }\n")
+    assert {loss.subject for loss in run(base="HEAD~").base.lost} == lost
+
+
 def test_a_merge_keeps_the_claims_of_both_sides():
     ours = LOCK.read_text()
     commit(MODEL + EXTRA, update=True)

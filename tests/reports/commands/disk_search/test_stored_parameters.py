@@ -69,6 +69,20 @@ def test_a_search_survives_changed_defaults(quorate, given):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("spec", "differs"), [("before.py:Counters", False), ("after.py:Counters", True)])
+def test_a_quiet_report_names_the_stored_values_that_are_no_longer_the_defaults(quorate, spec, differs):
+    begin(quorate, "before.py:Counters")
+    report = quorate("check", spec, *STORE, "--resume", "-q").out
+    assert ("top=3" in report, "top=2" in report) == (differs, differs)
+
+
+def test_a_newer_format_is_refused_before_its_parameters_are_read(quorate, tmp_path):
+    begin(quorate, "before.py:Counters")
+    (tmp_path / "levels/search.json").write_text('{"format": 99}')
+    assert quorate("check", "before.py:Counters", *STORE, "--resume").code == Exit.USAGE
+
+
+@pytest.mark.slow
 def test_the_next_command_has_the_stored_parameters(quorate):
     begin(quorate, "before.py:Counters")
     stopped = quorate("check", "after.py:Counters", *STORE, "--resume", "--max-depth", 3)
