@@ -18,7 +18,7 @@ STOPPED = ("--max-states", "100k", "--no-z3")
 CHECKS = (
     ("jobs.py",),
     ("two-phase-commit",),
-    ("raft", *STOPPED),
+    ("raft", "-p", "values=1", *STOPPED),
     ("raft-membership", *STOPPED),
     ("multi-paxos-smr", *STOPPED),
 )

@@ -29,7 +29,7 @@ REFUSED = {
     'yield "put"': ("Q611", 'yield "put"'),
     'a, b = yield "pair", self.W': ("Q611", 'a, b = yield "pair", self.W'),
     'yield "work"': ("Q611", 'yield "work"'),
-    'yield "actions"': ("Q611", 'yield "actions"'),
+    'yield "successors"': ("Q611", 'yield "successors"'),
     'yield "a", self.Job': ("Q611", 'yield "a", self.Job'),
     'j = yield "a"': ("Q611", 'j = yield "a"'),
     'j = yield "a", self.x': ("Q611", "self.x"),

@@ -51,9 +51,9 @@ def test_largest_network_is_searched_in_little_memory(is_on_disk, write_model, t
 def test_only_the_exact_search_refuses_a_larger_network(write_model):
     model = find_model(write_model(MAX_POSSIBLE_MESSAGES + 1))()
     with pytest.raises(Exception, match="65,537 possible messages") as refusal:
-        check(model)
+        check(model, strategy="exact")
     assert "capacity=4" not in str(refusal.value)
-    assert check(model, strategy="auto").verdict.name == "holds"
+    assert check(model).verdict.name == "holds"
 
 
 @pytest.mark.parametrize(

@@ -259,7 +259,7 @@ def test_any_fails_if_an_assumption_caps_the_parameter(quorate):
     assert (outcome.code, "1 <= servers <= 3" in flat(outcome)) == (Exit.INCONCLUSIVE, True)
     assert suite(quorate, 'parameters = { servers = "any", quorum = 2 }').code == Exit.INCONCLUSIVE
     model = find_model(spec)
-    assert not api.prove(model, unbounded=["servers"], workers=1)
+    assert not api.prove(model(quorum=2), unbounded=["servers"], workers=1)
     assert api.prove(model, unbounded=["servers", "quorum"], workers=1)
 
 

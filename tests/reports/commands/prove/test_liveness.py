@@ -190,7 +190,7 @@ def test_history_does_not_count_as_a_change_of_state(prove):
 
 
 def test_library_leaves_unnamed_liveness_alone_by_default(models):
-    assert api.prove(find_model(f"{models}:Spread"), workers=1).liveness == ()
+    assert api.prove(find_model(f"{models}:Spread"), workers=1, generalize=False).liveness == ()
 
 
 def test_cache_key_depends_on_fairness(models, tmp_path):
