@@ -196,7 +196,7 @@ def test_comparison_catches_a_quotient_that_forgets_the_permutations(monkeypatch
     forget_permutations(monkeypatch)
     with pytest.raises(InternalError, match="the recheck disagrees"):
         check(model, properties=["is_done"], strategy="exact")
-    monkeypatch.setattr("quorate.analyses.check.second_opinion.with_recheck", lambda result, *_: result)
+    monkeypatch.setattr("quorate.analyses.check.second_opinion.with_recheck", lambda result, *_, **__: result)
     assert (full.verdict.name, check(model, properties=["is_done"], strategy="exact").verdict.name) == (
         "violated",
         "holds",

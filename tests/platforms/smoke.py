@@ -95,7 +95,8 @@ def check():
     # Large enough to grow the index and to commit memory several times.
     result = report("check", "two-phase-commit", "-p", "resource_managers=7", "--no-symmetry", "--no-z3")
     same(result["states"]["distinct"], 296_448)
-    same(report("check", "two-phase-commit", "--max-memory", "1M", code=INCONCLUSIVE)["verdict"], "inconclusive")
+    result = report("check", "two-phase-commit", "--strategy", "exact", "--max-memory", "1M", code=INCONCLUSIVE)
+    same(result["verdict"], "inconclusive")
     limit = run([sys.executable, "-c", "from quorate.search.limits import *; print(default_memory_limit())"], 0)
     assert 0 < int(limit) < psutil.virtual_memory().total
 

@@ -1,23 +1,7 @@
 """Models whose node types are at module level, where version 1.6.0 stored their nodes as n1, n2 and party."""
 
-from quorate import (
-    Int,
-    Map,
-    Message,
-    Model,
-    Network,
-    Node,
-    Option,
-    Party,
-    Seq,
-    Set,
-    Var,
-    action,
-    eventually,
-    invariant,
-    receive,
-    require,
-)
+from quorate import Int, Map, Message, Model, Network, Node, Option, Party, Seq, Set, Var
+from quorate import action, eventually, invariant, receive, require
 
 Server = Node(2)
 Client = Node(2)

@@ -189,8 +189,11 @@ def test_history_does_not_count_as_a_change_of_state(prove):
     assert prove("WithHistory", "--only", "all_informed")[0] == Exit.HOLDS
 
 
-def test_library_leaves_unnamed_liveness_alone_by_default(models):
-    assert api.prove(find_model(f"{models}:Spread"), workers=1, generalize=False).liveness == ()
+@pytest.mark.slow
+def test_library_tries_unnamed_liveness_like_the_command(models):
+    model = find_model(f"{models}:Spread")
+    assert api.prove(model, workers=1).liveness
+    assert api.prove(model, workers=1, generalize=False).liveness == ()
 
 
 def test_cache_key_depends_on_fairness(models, tmp_path):
