@@ -1,7 +1,12 @@
-"""Fair-loss links: the default network with `loss=True`.
+"""Fair-loss links: the default network with `loss=True`, or without the keyword.
 
-Such a link may lose any message, but delivers one that is sent infinitely often. The model says so in ordinary terms,
-which every engine honors: an unfair step discards any message, and a fair handler is strongly fair for each message.
+Such a link may lose any message, but delivers one that is sent infinitely often. With `loss=True`, the model says so in
+ordinary terms, which every engine honors: an unfair step discards any message, and a fair handler is strongly fair for
+each message.
+
+Without the keyword the loss is *implicit*, and concerns only temporal properties. They must hold twice: in the model as
+it is, which loses no message, and in the model with `loss=True`. The second does not imply the first, because its
+handlers are fairer than declared.
 """
 
 from __future__ import annotations
@@ -19,7 +24,8 @@ from quorate.language.types import MessageType, NetworkType, Type, loss_actions
 LossMode = Literal["declared", "omitted", "idle", "added"]
 """How a model's default networks lose messages. An analysis derives the last three from the author's model.
 
-With "omitted" they lose none. With "idle" the loss step remains, but changes nothing. With "added" all are lossy.
+With "omitted" they lose none. With "idle" the loss step remains, but changes nothing. With "added" each implicit
+loss becomes `loss=True`.
 """
 
 
@@ -31,10 +37,24 @@ def fair_loss_networks(variables: Mapping[str, Type]) -> dict[str, NetworkType]:
     return {name: kind for name, kind in default_networks(variables).items() if kind.loss}
 
 
-def has_lossless_network(variables: Mapping[str, Type]) -> bool:
-    """Return True if fairness may rest on a default network that keeps every message. That is so not only for a fair
-    handler: a fair send is disabled once its message is present, which can force another step of its group."""
-    return any(not kind.loss for kind in default_networks(variables).values())
+def implicitly_lossy_networks(model: Any) -> list[str]:
+    """Return the names of the default networks that have no loss step, although they do not declare `loss=False`."""
+    lossless = (name for name, kind in default_networks(model._meta.variables).items() if not kind.loss)
+    return [name for name in lossless if model._declared[name]._allows_loss(model._resolver)]
+
+
+def assumes_delivery(model: Any) -> bool:
+    """Return True if a default network declares `loss=False`. That matters not only to a fair handler: a fair send is
+    disabled once its message is present, which can force another step of its group."""
+    networks = default_networks(model._meta.variables)
+    return not all(model._declared[name]._allows_loss(model._resolver) for name in networks)
+
+
+def has_implicit_loss(model: Any, trace: Trace) -> bool:
+    """Return True if a trace loses a message in a network for which `model` has no loss step."""
+    steps = {f"lose_{name}" for name in implicitly_lossy_networks(model)}
+    steps -= {action.name for action in model._meta.actions}
+    return any(step.action in steps for step in trace.steps)
 
 
 def is_idle_loss(model: Any, trace: Trace | None) -> bool:
@@ -43,12 +63,15 @@ def is_idle_loss(model: Any, trace: Trace | None) -> bool:
     return model._loss_mode == "idle" and trace is not None and trace.steps[-1].action in losses
 
 
-def apply_loss_mode(variables: Mapping[str, Type], mode: LossMode) -> None:
-    for network in default_networks(variables).values():
+def apply_loss_mode(model: Any) -> None:
+    mode: LossMode = model._loss_mode
+    for name, network in default_networks(model._meta.variables).items():
         if mode == "idle":
             network.is_loss_idle = True
-        elif mode != "declared":
-            network.loss = mode == "added"
+        elif mode == "omitted":
+            network.loss = False
+        elif mode == "added":
+            network.loss = model._declared[name]._allows_loss(model._resolver)
 
 
 def fairness_under_loss(

@@ -135,11 +135,6 @@ def write_property_groups(page: TextPage, properties: Sequence[PropertyResult], 
             )
         if any(prop.assumes_delivery for prop in group.properties):
             page.line((DELIVERY_NOTE, DIM), indent=2, hang=2)
-        for prop in group.properties:
-            if (trial := prop.under_fair_loss) is not None:
-                text = printable(trial.describe(prop.name))
-                segment = (f"warning: {text}", WARN) if trial.outcome == "violated" else (text, DIM)
-                page.line(segment, indent=2, hang=2)
 
 
 def _short_verdict_label(prop: PropertyResult) -> tuple[str, str]:

@@ -21,6 +21,7 @@ from quorate.data.reasons.size_advice import SizeAdvice, describe_size_advice
 from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import (
+    NO_LOSS,
     Holds,
     HoldsWithinBounds,
     Inconclusive,
@@ -256,8 +257,12 @@ def _success_headline(result: CheckResult) -> str:
     passed = holding or applicable
     vacuous = sum(prop.cannot_fail is not None for prop in passed)
     caveat = "" if not vacuous else ", but cannot fail" if len(passed) == 1 else f", {vacuous} of them vacuously"
-    if stopping := stopping_actions(result.verdict):
-        caveat += f", if {printable(describe_stopping(stopping))}"
+    stopping = stopping_actions(result.verdict)
+    assumptions = [printable(describe_stopping(stopping))] if stopping else []
+    if any(prop.assumes_delivery for prop in passed):
+        assumptions.append(NO_LOSS)
+    if assumptions:
+        caveat += f", if {' and '.join(assumptions)}"
     return f"{_format_passed_properties(passed)} {scope}{caveat}{format_unchecked(result)}"
 
 

@@ -199,4 +199,27 @@ class Counter(Model):
     implements = refines(Clock, as_clock)
 """,
     ),
+    Entry(
+        "Q618",
+        "property that waits for an empty default network",
+        "The default network keeps every message, so it is empty only before the first send. Declare it with "
+        "`loss=True`, or with `duplicates=False` and a capacity.",
+        """\
+class Replicas(Model):
+    Write = Message(value=Int(0, 1))
+    network = Network(Write)
+    primary = Int(0, 1, init=0)
+    backup = Int(0, 1, init=0)
+
+    @action
+    def write(self):
+        self.primary = 1
+        self.network.send(self.Write(value=1))
+
+    @invariant
+    def agree_when_quiet(self):
+        return len(self.network) > 0 or self.primary == self.backup
+        #          ^^^^^^^^^^^^
+""",
+    ),
 )

@@ -90,6 +90,15 @@ class NeedsCapacity:
     network: str
 
 
+@dataclass(frozen=True)
+class UndecidedUnderLoss:
+    """A temporal property that holds if the `network` loses no message. `why` says what kept it from being decided
+    under fair loss: an obstacle in the model, or the reason why that search or proof ended."""
+
+    network: str
+    why: str | InconclusiveReason
+
+
 class EvaluationFailed(Fieldless):
     """A property that cannot be evaluated in some state, so that later states were not checked."""
 
@@ -183,6 +192,7 @@ StopReason: TypeAlias = (
     | NumberTooLarge
     | RunHasTooManyMessages
     | NeedsCapacity
+    | UndecidedUnderLoss
     | EvaluationFailed
     | BoundsHit
     | TemporalUndecided
@@ -214,6 +224,8 @@ def stop_cause(reason: InconclusiveReason) -> StopCause:
             return "walks"
         case TemporalUndecided(inner) | ScenarioUnfinished(inner) | SolverStopped(inner):
             return stop_cause(inner)
+        case UndecidedUnderLoss(_, why) if not isinstance(why, str):
+            return stop_cause(why)
         case _:
             return "other"
 
@@ -251,6 +263,8 @@ def describe_reason(reason: InconclusiveReason) -> str:
             return "a run sends too many distinct messages to be stored; give the network a large capacity="
         case NeedsCapacity(network):
             return f"only the exact search decides this property, and it needs a capacity= for {network}"
+        case UndecidedUnderLoss():
+            return _describe_undecided_under_loss(reason)
         case EvaluationFailed():
             return "the property cannot be evaluated in some state, so later states were not checked"
         case BoundsHit(conditions):
@@ -283,6 +297,15 @@ def describe_reason(reason: InconclusiveReason) -> str:
         case _:
             # mypy verifies that only the reasons of `unproved` remain.
             return unproved.describe_reason(reason)
+
+
+def _describe_undecided_under_loss(reason: UndecidedUnderLoss) -> str:
+    no_loss = "loss=False if every message arrives, and old ones keep arriving"
+    if isinstance(reason.why, str):
+        loss = "loss=True if a message can vanish, and only one that is sent again and again must arrive"
+        return f"it depends on whether {reason.network} loses messages, and {reason.why}. Declare {loss}; or {no_loss}"
+    unfinished = f"it holds if {reason.network} loses no message, but is undecided under loss"
+    return f"{unfinished}: {describe_reason(reason.why)}. Declare {no_loss}"
 
 
 def _describe_limit(reason: LimitReached) -> str:

@@ -68,8 +68,16 @@ class FairnessMismatch:
     action: str
 
 
+@dataclass(frozen=True)
+class NeedsLoss:
+    """A counterexample to a property that holds if the default `network` loses no message."""
+
+    network: str
+
+
 TraceNote: TypeAlias = (
-    HoldsBeforeCutoff
+    NeedsLoss
+    | HoldsBeforeCutoff
     | RunIsStuck
     | StarvedSteps
     | SuggestedFairness
@@ -88,6 +96,8 @@ def describe_note(note: TraceNote) -> str:
         case HoldsBeforeCutoff(conditions, reason):
             cutoffs = [*conditions, *([] if reason is None else [inconclusive.describe_reason(reason)])]
             return f"every execution satisfies it before leaving the explored state space ({', '.join(cutoffs)})"
+        case NeedsLoss(network):
+            return f"{network} may lose a message that is not sent again; if yours never does, declare loss=False"
         case RunIsStuck():
             return "no step can change the last state"
         case StarvedSteps(names, where):

@@ -35,6 +35,7 @@ from quorate.extensions.probabilistic.reachability_and_rewards import (
 )
 from quorate.extensions.probabilistic.results import Answer, ChanceResult, Estimate
 from quorate.host.interrupt import stop_signal
+from quorate.language.fair_loss import implicitly_lossy_networks
 from quorate.language.model import Model
 from quorate.language.params import evaluate_constant
 from quorate.language.properties.base import Property
@@ -92,6 +93,9 @@ def how_likely(
         # A step that only creates a version leads back to an equal state, so it would not be counted.
         hint = "declare it as Int(0, limit), with a Bound that limits the search"
         raise UsageError(f"cannot compute probabilities with {kind.noun_phrase()}, which is unbounded", hint=hint)
+    if model._meta.fairness and (networks := implicitly_lossy_networks(model)):
+        hint = "declare loss=True if only a message that is sent again and again must arrive, or else loss=False"
+        raise UsageError(f"a fair scheduler needs to know whether {networks[0]} loses messages", hint=hint)
     started = time.perf_counter()
     conditions = _ConditionEvaluator(build, selected)
     limits = Limits(max_states, None, max_time, default_memory_limit() if max_memory is None else max_memory)

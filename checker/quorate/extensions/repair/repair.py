@@ -45,7 +45,7 @@ from quorate.extensions.repair.ranking import (
 )
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Mend, MendResult
-from quorate.extensions.repair.verification import Verifier
+from quorate.extensions.repair.verification import Verifier, fails_under_loss
 from quorate.host.cache import default_cache_dir
 from quorate.host.deadline import Deadline
 from quorate.language.inspection.sparse_networks import reject_sparse_networks
@@ -108,6 +108,9 @@ def mend(
         if first.failure is None:
             if first.unknown is not None:
                 return MendResult(target.cls.__name__, base.model._meta.parameter_values, "", (), 0, first.unknown)
+            if fails_under_loss(base.model, cache, interrupted):
+                hint = "declare the Network with loss=True to repair the model under loss, or else with loss=False"
+                raise UsageError("the temporal properties hold only if no message is lost", hint=hint)
             hint = "run mend on a model whose check fails"
             raise UsageError(f"there is nothing to repair: {target.cls.__name__} has no counterexample", hint=hint)
         if net := find_full_network(first.failure.site, base.model):

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import copy
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from quorate.analyses.check.check import check
 from quorate.data.errors import LoadError, ParameterError
 from quorate.extensions.repair.edits import Edit
 from quorate.extensions.repair.mutant_schema import CandidateResult, MutantSchema, compile_candidates
@@ -17,6 +18,7 @@ from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Mend, Rejection
 from quorate.extensions.repair.source_patches import UnpatchableError
 from quorate.host.deadline import Deadline
+from quorate.language.fair_loss import implicitly_lossy_networks
 from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.model import Model
 from quorate.search.limits import Limits
@@ -60,6 +62,8 @@ class Verifier:
                 raise KeyboardInterrupt
             with MutantSchema(load_patched(self.target, repair), [], self.cache_dir, self.limit) as schema:
                 result = schema.check(0, Limits())
+            if result.failure is None and fails_under_loss(schema.model, self.cache_dir, self.limit):
+                result = CandidateResult(unknown="it needs every message to arrive")
         except (UnpatchableError, LoadError, ParameterError):
             result = CandidateResult(unknown="the text does not load")
         except KeyboardInterrupt:
@@ -112,3 +116,11 @@ class Verifier:
                 raise
         results = (self._results.get((self.target, name, edits)) for edits in changes)
         return [(index, result) for index, result in enumerate(results) if result is not None]
+
+
+def fails_under_loss(model: Model, cache_dir: Path | None, interrupted: Callable[[], bool]) -> bool:
+    """Return True if a temporal property does not pass under an implicit loss, which a `MutantSchema` omits."""
+    names = [prop.name for prop in model._meta.model_properties() if prop.is_temporal]
+    if not names or not implicitly_lossy_networks(model):
+        return False
+    return not check(model, properties=names, cache_dir=cache_dir, interrupted=interrupted, with_advice=False)

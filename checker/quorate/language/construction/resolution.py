@@ -42,7 +42,7 @@ def resolve_declarations(model: Any, resolver: Resolver) -> None:
     }
     meta.types = _resolve_types(model, resolver)
     meta.variables = _select_variables(model)
-    apply_loss_mode(meta.variables, cls._loss_mode)
+    apply_loss_mode(model)
     check_loss_overrides(model)
     locate_capacity_bounds(model)
     meta.late_bound = resolve_late_bound(model)

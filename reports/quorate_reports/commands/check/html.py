@@ -194,8 +194,7 @@ def _property_remarks(item: PropertyResult, result: CheckResult) -> tuple[str, .
     used = proof.lemmas if proof is not None and proof.status == "inductive" else ()
     lemmas = f"proved with {', '.join(used)}" if used else ""
     delivery = DELIVERY_NOTE if item.assumes_delivery else ""
-    trial = "" if item.under_fair_loss is None else printable(item.under_fair_loss.describe(item.name))
-    return tuple(text for text in (verdict_remark(item), delivery, trial, inconclusive, unsolved, lemmas) if text)
+    return tuple(text for text in (verdict_remark(item), delivery, inconclusive, unsolved, lemmas) if text)
 
 
 def _as_paragraph(advice: str) -> str:

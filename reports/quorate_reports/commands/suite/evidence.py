@@ -94,7 +94,7 @@ class PropertyEvidence:
         return list(dict.fromkeys([*fairness, *stated, *self._delivery_assumptions(), *options]))
 
     def _delivery_assumptions(self) -> list[str]:
-        """Say if the searches or the proofs rest on a default network without `loss=True`."""
+        """Say if the searches or the proofs rest on a default network with `loss=False`."""
         engines = {
             "search" if outcome.proof is None else "proof": result
             for outcome, claim in self.findings

@@ -15,6 +15,7 @@ from quorate.analyses.prove.liveness.result import LivenessResult
 from quorate.analyses.prove.liveness.stuck_states import StuckStateFinder
 from quorate.analyses.prove.parameterized.parametric_model import generalizable_parameters, node_count_parameters
 from quorate.analyses.prove.parameterized.small_instance_check import MAX_INSTANCE_STATES, MAX_INSTANCES
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.reasons.liveness import (
@@ -30,7 +31,9 @@ from quorate.data.results import FoundLemma
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Proof, Proved, Violated
 from quorate.host.deadline import DeadlineExceeded
+from quorate.language.fair_loss import implicitly_lossy_networks
 from quorate.language.properties.base import Property
+from quorate.search.liveness.lossy_model import NoLossyModel, lossy_build, under_loss
 from quorate.smt.values import CannotEncode
 
 THOROUGH_SEARCH = SearchEffort(MAX_INSTANCES, MAX_INSTANCE_STATES)
@@ -54,6 +57,35 @@ class LivenessDecider:
     is_goal: bool
 
     def decide(self) -> LivenessResult:
+        result = self._decide_in_time()
+        # A proof without fairness is one of safety, which an implicit loss does not concern.
+        is_open = result.property.fairness or isinstance(result.property.verdict, Inconclusive)
+        if is_open and implicitly_lossy_networks(self.prover.build.model):
+            return self._decide_under_loss(result)
+        return result
+
+    def _decide_under_loss(self, lossless: LivenessResult) -> LivenessResult:
+        """Search for a run that needs a loss, and then repeat a successful proof for the model that loses messages.
+
+        The proof does not replace the one without losses, because its handlers are fairer than declared.
+        """
+        build, claim = self.prover.build, self.prover.claim
+        try:
+            lossy = lossy_build(build, [instance.prop for instance in claim.instances(build.model)])
+        except NoLossyModel as obstacle:
+            return LivenessResult(obstacle.undecided(lossless.property)) if _is_proved(lossless) else lossless
+        decider = dataclasses.replace(self, prover=dataclasses.replace(self.prover, build=lossy))
+        if _is_proved(lossless):
+            second = decider._decide_in_time()
+            if _is_proved(second):
+                return _proved_twice(build, lossless, second)
+            return dataclasses.replace(second, property=under_loss(build, lossless.property, second.property))
+        with suppress(DeadlineExceeded, KeyboardInterrupt):
+            if (trace := decider._find_counterexample((*self.required, *self.optional))) is not None:
+                return LivenessResult(under_loss(build, lossless.property, self._violated(trace).property))
+        return lossless
+
+    def _decide_in_time(self) -> LivenessResult:
         try:
             return self._decide()
         except BudgetExhausted:
@@ -158,6 +190,24 @@ class LivenessDecider:
             state = finder.find([prop for prop in self.invariants if prop.name not in unproved])
             return None if state is None else finder.explain(state)
         return None
+
+
+def _proved_twice(build: ModelBuild, lossless: LivenessResult, lossy: LivenessResult) -> LivenessResult:
+    """Return the proof with the narrower scope, and the fairness that either needs."""
+
+    def free_parameters(result: LivenessResult) -> int:
+        assert result.property.proof is not None
+        return len(result.property.proof.scope.free)
+
+    narrower = min(lossy, lossless, key=free_parameters)
+    assert narrower.property.proof is not None
+    fairness = under_loss(build, lossless.property, lossy.property).fairness
+    proof = dataclasses.replace(narrower.property.proof, fairness=fairness)
+    return dataclasses.replace(
+        narrower,
+        property=dataclasses.replace(narrower.property, proof=proof, fairness=fairness),
+        possible_failures=tuple(dict.fromkeys((*lossless.possible_failures, *lossy.possible_failures))),
+    )
 
 
 def _is_proved(result: LivenessResult) -> bool:
