@@ -111,6 +111,11 @@ def declaration_errors(model: Model) -> Iterator[Diagnostic]:
             yield Diagnostic("Q507", problem, declaration_span(model, "fairness"), "only lemmas may read history")
     yield from stale_receiver_errors(model)
     yield from resized_type_errors(model)
+    if model._failing is not None and "crash" in model.fault_actions.values():
+        # Imported lazily, because most models have no injected faults.
+        from quorate.language.faults.hidden_steps import hidden_step_errors
+
+        yield from hidden_step_errors(model)
     seen: dict[str, Property] = {}
     for prop in (*model._meta.model_properties(), *model._meta.constraints()):
         if prop.name in seen:

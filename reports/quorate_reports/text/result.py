@@ -257,13 +257,16 @@ def _success_headline(result: CheckResult) -> str:
     passed = holding or applicable
     vacuous = sum(prop.cannot_fail is not None for prop in passed)
     caveat = "" if not vacuous else ", but cannot fail" if len(passed) == 1 else f", {vacuous} of them vacuously"
-    stopping = stopping_actions(result.verdict)
-    assumptions = [printable(describe_stopping(stopping))] if stopping else []
-    if any(prop.assumes_delivery for prop in passed):
-        assumptions.append(NO_LOSS)
-    if assumptions:
-        caveat += f", if {' and '.join(assumptions)}"
+    if stopping := stopping_actions(result.verdict):
+        caveat += f", if {printable(describe_stopping(stopping))}"
+    if names := [printable(prop.name) for prop in passed if prop.assumes_delivery]:
+        subject = "this assumes" if len(names) == len(passed) else _format_assuming(names)
+        caveat += f"; {subject} that {NO_LOSS}"
     return f"{_format_passed_properties(passed)} {scope}{caveat}{format_unchecked(result)}"
+
+
+def _format_assuming(names: Sequence[str]) -> str:
+    return f"{names[0]} assumes" if len(names) == 1 else f"{len(names)} of them assume"
 
 
 def format_unchecked(result: CheckResult) -> str:

@@ -18,6 +18,7 @@ from quorate.language.networks import DuplicatingNetworkType
 from quorate.language.node_declarations import Node
 from quorate.language.timers import Timer
 from quorate.language.types.base import Type
+from quorate.language.types.networks import NetworkType
 from quorate.language.types.sets import SetType
 
 
@@ -47,6 +48,19 @@ def _is_zookeeper_watches(model: Model) -> bool:
 def _has_timers_and_crashes(model: Model) -> bool:
     has_crashes = model._failing is not None and "crash" in model.fault_actions.values()
     return has_crashes and any(map(_contains_timer, model._declared.values()))
+
+
+def _has_party_steps_about_nodes(model: Model) -> bool:
+    """Return True if a crash in version 1.6.0 disabled a step of a party that has the node as an argument."""
+    if model._failing is None or "crash" not in model.fault_actions.values():
+        return False
+    # Few models get this far, so the guards are imported lazily.
+    from quorate.language.faults.guards import actor_type, is_party
+
+    has_network = any(isinstance(kind, NetworkType) for kind in model._meta.variables.values())
+    actions = (action for action in model._meta.actions if action.message is not None or not has_network)
+    failing = model._meta.types[model._failing]
+    return any(is_party(actor_type(action)) and failing in action.arguments.values() for action in actions)
 
 
 def _contains_timer(declared: Declaration) -> bool:
@@ -106,6 +120,7 @@ CORRECTIONS = (
     Correction("init-sets", "1.1.0", "the sets that @init lists", _init_lists_bounded_sets, forces_restart=True),
     Correction("fifo-duplicates", "1.3.0", "duplicates in FIFO networks", _duplicates_in_order, forces_restart=True),
     Correction("node-types", "1.3.0", "node types of equal size", _has_merged_node_types, forces_restart=True),
+    Correction("party-steps", "1.6.0", "a party's steps in a crash", _has_party_steps_about_nodes, forces_restart=True),
 )
 
 

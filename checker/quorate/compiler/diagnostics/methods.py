@@ -222,4 +222,26 @@ class Replicas(Model):
         #          ^^^^^^^^^^^^
 """,
     ),
+    Entry(
+        "Q619",
+        "step that an injected crash would hide",
+        "A timer pauses only while the node that is its first key is down. Any other due timer stops time until an "
+        "action handles it, so a check would miss all that follows. Key the timer by the node whose action handles it. "
+        "A step that reacts to the crash of a node needs another actor, such as a `Party`, as its first argument.",
+        """\
+class Pulse(Model):
+    N = Node(1)
+    beat = Timer(2, init=2)
+    #      ^^^^^^^^^^^^^^^^
+
+    @action(n=N)
+    def send(self, n):
+        require(self.beat == 0)
+        self.beat = 2
+
+
+class CrashingPulse(with_faults(Pulse, crash=1)):
+    pass
+""",
+    ),
 )

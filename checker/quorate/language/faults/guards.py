@@ -91,7 +91,16 @@ def actor_type(action: Action) -> NodeType | None:
     if action.kind == "init":
         return None
     addressed = [] if action.message is None else [action.message.fields.get("dst")]
-    return next((kind for kind in [*addressed, *action.arguments.values()] if isinstance(kind, NodeType)), None)
+    return _first_node_type([*addressed, *action.arguments.values()])
+
+
+def _first_node_type(kinds: Sequence[Type | None]) -> NodeType | None:
+    return next((kind for kind in kinds if isinstance(kind, NodeType)), None)
+
+
+def is_party(actor: NodeType | None) -> bool:
+    """Return True for an actor that no crash stops, even in a step that concerns a node that is down."""
+    return actor is not None and actor.is_party
 
 
 class FaultGuards:
@@ -109,7 +118,9 @@ class FaultGuards:
         if action.message is None:
             return self._non_receive_guard(action, nodes)
         message = message or action.arg_names[0]
-        guards = {str(kind.name): self._receive_guard(message, kind.fields, nodes) for kind in action.message.options}
+        guards = {
+            str(kind.name): self._receive_guard(message, kind.fields, action, nodes) for kind in action.message.options
+        }
         first, *others = guards.values()
         if all(is_same_code(first, other) for other in others):
             return first
@@ -120,33 +131,28 @@ class FaultGuards:
         )
         return [statement for branch in branches for statement in branch]
 
-    def count_required_up(self, action: Action) -> int:
-        """Return the number of nodes that must be up for a step of an action: 0, 1 or 2."""
-        guard = self.for_action(action)
-        nodes = (node for statement in guard for node in ast.walk(statement))
-        tests = sum(isinstance(node, ast.Attribute) and node.attr == "down" for node in nodes)
-        # The guard of a handler may branch on the message, but each branch tests only the receiver.
-        return tests if action.message is None else min(tests, 1)
-
     def _non_receive_guard(self, action: Action, node_args: list[ast.expr]) -> list[ast.stmt]:
-        if not self.has_network:
-            # In a model without a network, a step of two nodes represents their communication.
-            return self._require_up(node_args[:2]) + self._require_connected(node_args[:2])
-        actor = actor_type(action)
-        # A party may take a step that concerns a node that is down.
-        return [] if actor is not None and actor.is_party else self._require_up(node_args[:1])
+        # In a model without a network, a step of two nodes represents their communication.
+        nodes = node_args[:1] if self.has_network else node_args[:2]
+        up = [] if is_party(actor_type(action)) else self._require_up(nodes)
+        return up + self._require_connected(nodes)
 
-    def _receive_guard(self, message: str, fields: Mapping[str, Type], node_args: list[ast.expr]) -> list[ast.stmt]:
+    def _receive_guard(
+        self, message: str, fields: Mapping[str, Type], action: Action, node_args: list[ast.expr]
+    ) -> list[ast.stmt]:
         for end in ENDPOINTS:
             if isinstance(kind := fields.get(end), OptionType):
-                present = self._receive_guard(message, {**fields, end: kind.of}, node_args)
-                absent = self._receive_guard(message, {name: fields[name] for name in fields if name != end}, node_args)
+                present = self._receive_guard(message, {**fields, end: kind.of}, action, node_args)
+                others = {name: fields[name] for name in fields if name != end}
+                absent = self._receive_guard(message, others, action, node_args)
                 if is_same_code(present, absent):
                     return present
                 return templates.guard_by_presence.statements(END=load(message, end), PRESENT=present, ABSENT=absent)
         sender, addressee = ([load(message, end)] if fields.get(end) == self.node_type else [] for end in ENDPOINTS)
         receiver = addressee or node_args[:1]
-        guard = self._require_up(receiver) + self._require_connected(sender + receiver)
+        actor = _first_node_type([fields.get("dst"), *action.arguments.values()])
+        guard = [] if is_party(actor) else self._require_up(receiver)
+        guard += self._require_connected(sender + receiver)
         if "partition" in self.faults and len(sender + receiver) == 1 and self._involves_party(fields, node_args):
             for node in sender + addressee:
                 guard += templates.require_party_reachable.statements(NODE=node)

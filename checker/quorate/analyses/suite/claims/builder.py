@@ -18,7 +18,7 @@ from quorate.analyses.suite.claim import (
     SuiteClaim,
     rule_of,
 )
-from quorate.analyses.suite.claims.setting import describe_setting
+from quorate.analyses.suite.claims.setting import describe_implicit_loss, describe_setting
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.analyses.suite.definitions.steps import StepSource
@@ -76,7 +76,10 @@ def _with_setting(claim: SuiteClaim, outcome: CheckOutcome, model: Model) -> Sui
     # Walks and reduced searches may miss an action that can fire.
     is_complete = isinstance(check, SearchCheck) and not check.reduce and outcome.exit_code == Exit.HOLDS
     actions = result.actions if is_complete and isinstance(result, CheckResult) else ()
-    return replace(claim, scope=replace(claim.scope, setting=describe_setting(model, claim.scope.limits, actions)))
+    setting = describe_setting(model, claim.scope.limits, actions)
+    if claim.kind == "recoverable" or claim.scope.fairness:
+        setting |= describe_implicit_loss(model)
+    return replace(claim, scope=replace(claim.scope, setting=setting))
 
 
 def _claims(outcome: CheckOutcome, source: ModelSource, scope: ClaimScope) -> tuple[SuiteClaim, ...]:

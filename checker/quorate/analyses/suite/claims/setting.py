@@ -11,6 +11,7 @@ from quorate.analyses.suite.claims.code_comparison import pair_renamings
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ScopeLimit
 from quorate.data.results import ActionCoverage
+from quorate.language.fair_loss import default_networks, implicitly_lossy_networks
 from quorate.language.model import Model
 from quorate.language.networks import DuplicatingNetworkType
 from quorate.language.params import evaluate_constant
@@ -18,7 +19,7 @@ from quorate.language.transform.duplicating_networks import DuplicateDelivery
 from quorate.language.types import MapType, NetworkType
 from quorate.language.types.networks import loss_actions
 
-KINDS = ("constant", "nodes", "range", "capacity", "faults", "durable", "fires")
+KINDS = ("constant", "nodes", "range", "capacity", "faults", "durable", "loses", "fires")
 
 
 def describe_setting(model: Model, limits: Iterable[ScopeLimit], actions: Iterable[ActionCoverage]) -> dict[str, str]:
@@ -42,6 +43,13 @@ def describe_setting(model: Model, limits: Iterable[ScopeLimit], actions: Iterab
     return setting | {f"fires {action.name}": "yes" if action.generated else "no" for action in own}
 
 
+def describe_implicit_loss(model: Model) -> dict[str, str]:
+    """Return the part of the setting that only a temporal claim has."""
+    lossy = implicitly_lossy_networks(model)
+    networks = (name for name, kind in default_networks(model._meta.variables).items() if not kind.loss)
+    return {f"loses {name}": "yes" if name in lossy else "no" for name in networks}
+
+
 def _network_faults(network: NetworkType) -> Iterator[str]:
     if network.form == "set" or network.loss:
         yield "loss"
@@ -60,7 +68,7 @@ def narrower_setting(
     found = {kind: list(_narrowings(kind, _entries(old, kind), _entries(new, kind))) for kind in KINDS}
     # Sizes follow from the parameters and constants, and the actions that fire follow from everything else.
     sizes = [] if has_other_parameters or found["constant"] else [*found["nodes"], *found["range"], *found["capacity"]]
-    causes = [*found["constant"], *sizes, *found["faults"], *found["durable"]]
+    causes = [*found["constant"], *sizes, *found["faults"], *found["durable"], *found["loses"]]
     if causes or has_other_parameters or not found["fires"]:
         return causes
     return [f"only runs without {join_names(found['fires'])}"]
@@ -97,6 +105,8 @@ def _narrowing(kind: str, name: str, before: str, after: str) -> str | None:
             return f"{name} without {join_names(missing)}"
         case "durable" if after == "yes":
             return f"only crashes that keep {name}"
+        case "loses" if after == "no":
+            return f"only runs in which {name} loses no message"
         case "fires" if after == "no":
             return name
     return None

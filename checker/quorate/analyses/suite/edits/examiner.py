@@ -94,7 +94,7 @@ class _RecordedCheck:
         def declared(claims: Sequence[SuiteClaim]) -> set[object]:
             settings = {item for claim in claims for item in claim.scope.setting.items()}
             constraints = {bound.digest for claim in claims for bound in claim.scope.bounds if not bound.steps}
-            return {item for item in settings if not item[0].startswith("fires ")} | constraints
+            return {item for item in settings if not item[0].startswith(("fires ", "loses "))} | constraints
 
         return declared(self.record.claims or ()) != declared(self.claims)
 
