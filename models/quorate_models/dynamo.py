@@ -71,7 +71,7 @@ class Dynamo(Model):
     answers = Map(Replica, Version | None, init=None)
     at_least = Var(Version, init=0)
     result = Option(Version, init=None)
-    network = Network(Put)
+    network = Network(Put)  # anti-entropy repairs a replica whose Put is lost
 
     properties = [no_stale_read, never_invents, fresh_read, all_catch_up]
 

@@ -76,7 +76,7 @@ class FastPaxos(Model):
     # An acceptor's highest round, or -1 (rnd), and its latest vote (vrnd and vval)
     promised = Map(Acceptor, Int(-1, rounds - 1), init=-1, durable=True)
     voted = Map(Acceptor, Vote | None, init=None, durable=True)
-    network = Network(Prepare, Promise, Accept, Accepted)
+    network = Network(Prepare, Promise, Accept, Accepted, loss=False)  # all messages ever sent; none need arrive
 
     properties = [*OUTCOME, picks_are_safe, recovered_without_asking, coordinators_never_stuck]
 

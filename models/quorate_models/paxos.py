@@ -68,7 +68,7 @@ class Paxos(Model):
     # An acceptor's highest ballot, or -1 (maxBal), and its latest vote (maxVBal and maxVal)
     promised = Map(Acceptor, Int(-1, ballots - 1), init=-1, durable=True)
     voted = Map(Acceptor, Vote | None, init=None, durable=True)
-    network = Network(Prepare, Promise, Accept, Accepted)
+    network = Network(Prepare, Promise, Accept, Accepted, loss=False)  # all messages ever sent; none need arrive
 
     properties = [agreement, validity, value_chosen, proposers_never_stuck]
     lemmas = [votes_are_remembered, promises_tell_the_latest_vote, proposals_are_safe, votes_follow_proposals]

@@ -74,7 +74,7 @@ class RedisFailover(Model):
     # State of the network, not of the node
     cut_off = Map(N, Bool(), init=False, durable=True)
     failed = Int(0, failures, init=0)
-    network = Network(AuthRequest, AuthAck)
+    network = Network(AuthRequest, AuthAck, loss=False)  # all messages ever sent, from which votes are counted
 
     properties = [
         one_winner_per_epoch,

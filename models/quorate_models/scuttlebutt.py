@@ -215,7 +215,7 @@ class EventualDelivery(Scuttlebutt):
 
     losses = Bound(1, minimum=0, doc="maximum number of lost messages")
 
-    network = Network(Scuttlebutt.Syn | Scuttlebutt.Ack | Scuttlebutt.Ack2)
+    network = Network(Scuttlebutt.Syn | Scuttlebutt.Ack | Scuttlebutt.Ack2, loss=False)  # only `lose` drops any
     lost = Int(0, losses, init=0)
 
     fairness = [

@@ -61,7 +61,7 @@ class TwoPhaseCommit(Model):
     rm_state = Map(RM, RMState, init=RMState.WORKING, durable=True)
     tm_state = Var(TMState, init=TMState.INIT)
     tm_prepared = Set(RM, init=set())
-    network = Network(Prepared, Commit, Abort)
+    network = Network(Prepared, Commit, Abort, loss=False)  # a node resends a message until it arrives
 
     properties = [consistent, implements_commit, all_committed, all_aborted]
     lemmas = [

@@ -247,10 +247,10 @@ class MayBeAQueue(Model):
         return self.has_heard
 
 
-def test_a_network_whose_order_is_a_parameter_keeps_its_meaning_and_is_warned_about():
-    result = check(MayBeAQueue).assert_holds()
-    assert result.properties["hears"].under_fair_loss.outcome == "violated"
-    assert len(result.warnings) == 1
+def test_a_set_whose_order_is_a_parameter_loses_messages_only_for_temporal_properties():
+    result = check(MayBeAQueue)
+    assert result.trace.steps[-1].action == "lose_net"
+    assert "lose_net" not in [action.name for action in result.actions]
 
 
 def test_a_fair_handler_of_a_fair_loss_link_and_a_bag_is_refused():
@@ -293,38 +293,15 @@ class Polls(Announcement):
 
 
 @pytest.mark.parametrize("strategy", ["exact", "cover", "auto"])
-@pytest.mark.parametrize(("model", "outcome"), [(Announcement, "violated"), (Polls, "violated"), (Repeats, "holds")])
-def test_a_pass_without_the_keyword_is_tried_under_fair_loss(model, outcome, strategy):
+@pytest.mark.parametrize("model", [Announcement, Polls, Repeats])
+def test_a_pass_without_losses_assumes_delivery(model, strategy):
     item = check(model(loss=False), properties=["all_hear"], strategy=strategy).assert_holds().properties["all_hear"]
     assert item.assumes_delivery
-    assert item.under_fair_loss.outcome == outcome
-    assert (item.under_fair_loss.message or "").startswith("News(") == (outcome == "violated")
-
-
-@pytest.mark.never_sampled
-def test_a_pass_that_rests_on_a_disabled_send_assumes_delivery():
-    class SendDisablesItself(Model):
-        Ping = Message()
-        net = Network(Ping)
-        is_done = Bool(init=False)
-
-        @action(sends=Bool(), fair="weak")
-        def ping_or_finish(self, sends):
-            if sends:
-                self.net.send(self.Ping())
-            else:
-                self.is_done = True
-
-        @eventually
-        def finishes(self):
-            return self.is_done
-
-    assert check(SendDisablesItself).assert_holds().properties[0].under_fair_loss.outcome == "violated"
 
 
 def test_a_pass_under_fair_loss_assumes_no_delivery():
     item = check(Repeats, properties=["all_hear"]).assert_holds().properties["all_hear"]
-    assert (item.assumes_delivery, item.under_fair_loss) == (False, None)
+    assert not item.assumes_delivery
 
 
 class Digests(Model):

@@ -5,7 +5,7 @@ The due timer of a crashed node once disabled `tick`, so that no other timer cou
 
 import pytest
 
-from quorate import Bool, Map, Message, Model, Network, Node, Party, Timer, Var, action, require, with_faults
+from quorate import Bool, Map, Message, Model, Network, Node, Party, Timer, Var, action, check, require, with_faults
 from quorate.compiler.lint import lint_model
 from quorate.data.errors import LoadError
 
@@ -169,8 +169,65 @@ class Observed(Durable):
                 self.beat[n] = None
 
 
+class RestartedButUnowned(Unowned):
+    """An action without a node writes the timer, but does not handle its timeout."""
+
+    @action
+    def start_idle(self):
+        if self.beat is None:
+            self.beat = 3
+
+
+class HandledInTwoSteps(Unowned):
+    is_late = Bool(init=False)
+
+    def send(self, n):
+        require(self.is_late)
+        self.is_late = False
+        self.beat = 3
+
+    @action
+    def notice(self):
+        require(self.beat == 0)
+        self.is_late = True
+
+
+class HandledInCPython(Unowned):
+    def send(self, n):
+        require(self.beat == 0)
+        self.beat = len(f"{n}!")
+
+
+class ObservedByPeer(SendsToPeer):
+    @action(n=Pulse.N, peer=Pulse.N)
+    def send(self, n, peer):
+        require(self.beat[peer] == 0)
+        self.beat[peer] = 3
+
+
+class Deadline(Unowned):
+    """A node may stop the timer early, but the timeout needs none."""
+
+    def send(self, n):
+        require(self.beat is not None and self.beat > 0)
+        self.beat = None
+
+    @action
+    def expire(self):
+        require(self.beat == 0)
+        self.beat = None
+
+
 @pytest.mark.parametrize(
-    ("model", "warnings"), [(Pulse, 0), (SendsToPeer, 0), (Restarted, 0), (Unowned, 1), (NeedsPeer, 1), (Observed, 1)]
+    "model", [Unowned, NeedsPeer, Observed, RestartedButUnowned, HandledInTwoSteps, HandledInCPython, ObservedByPeer]
 )
-def test_a_timer_that_a_crash_keeps_from_expiring_is_reported(model, warnings):
-    assert [item.code for item in lint_model(with_faults(model, crash=1))].count("Q909") == warnings
+def test_a_timer_that_a_crash_keeps_from_expiring_is_refused(model):
+    with pytest.raises(LoadError) as refused:
+        check(with_faults(model, crash={"N": 1}))
+    assert [item.code for item in refused.value.diagnostics] == ["Q619"]
+    assert "Q619" not in [item.code for item in lint_model(with_faults(model, partition={"N": 1}))]
+
+
+@pytest.mark.parametrize("model", [Pulse, SendsToPeer, Restarted, Deadline])
+def test_a_timer_that_expires_despite_a_crash_is_accepted(model):
+    assert not [item for item in lint_model(with_faults(model, crash=1)) if item.severity == "error"]

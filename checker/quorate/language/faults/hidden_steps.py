@@ -119,8 +119,6 @@ def _timer_problem(model: Model, timer: str, steps: list[_Step]) -> tuple[str, s
     """Return the message and the hint if a crash can keep a timer from being handled."""
     readers = [step for step in steps if step.reads_ticks_left(timer)]
     writers = [step for step in steps if step.writes(timer)]
-    # One step may notice the timeout, and another restart the timer.
-    handlers = [step for step in readers if step in writers] or [*readers, *writers]
     is_paused = timer in model._paused_timers
     if is_paused and (observers := [step for step in readers if _observes(step, timer)]):
         message = f"{timer} pauses while its node is down, although {_names(observers)} can still run"
@@ -128,15 +126,24 @@ def _timer_problem(model: Model, timer: str, steps: list[_Step]) -> tuple[str, s
             message,
             f"make its keeper, a node or a Party, the first key: Map(keeper, Map({model._failing}, ...))",
         )
-    # The node of a paused timer is up whenever that timer stops time.
-    blocked = [step for step in handlers if len(step.up_nodes) > int(is_paused)]
-    if not blocked or (len(blocked) < len(handlers) and not any(step.expiries(timer) for step in blocked)):
+    handlers = [step for step in readers if step in writers]
+    # Without such a handler, one step notices the timeout, and another restarts the timer.
+    groups = [handlers] if handlers else [readers, writers]
+    blocked = [step for group in groups for step in _blocked_by_crash(group, timer, is_paused=is_paused)]
+    if not blocked:
         return None
     if is_paused:
         message = f"time stops if {timer} is due while the other node of {_names(blocked)} is down"
         return message, "handle the timeout in an action whose only node argument is the timer's own node"
     message = f"time stops if {timer} is due while a crash disables {_names(blocked)}"
     return message, f"declare it as Map({model._failing}, Timer(...)), or handle it in an action without that node type"
+
+
+def _blocked_by_crash(steps: list[_Step], timer: str, *, is_paused: bool) -> list[_Step]:
+    """Return the steps that a crash can disable, unless they do not handle the timeout and others remain."""
+    # The node of a paused timer is up whenever that timer stops time.
+    blocked = [step for step in steps if len(step.up_nodes) > int(is_paused)]
+    return blocked if len(blocked) == len(steps) else [step for step in blocked if step.expiries(timer)]
 
 
 def _observes(step: _Step, timer: str) -> bool:

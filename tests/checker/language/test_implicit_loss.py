@@ -1,0 +1,265 @@
+"""`Network(M)` without `loss=` is a fair-loss link for temporal properties, and only for those."""
+
+import pytest
+
+from quorate import (
+    Bool,
+    Int,
+    Message,
+    Model,
+    Network,
+    action,
+    check,
+    eventually,
+    invariant,
+    prove,
+    receive,
+    recoverable,
+    refines,
+    require,
+)
+from quorate.analyses.show.state_graph import state_graph
+from quorate.data.errors import LoadError
+from quorate.data.verdict import Inconclusive, Proved, Violated
+from quorate.execution.rerun import rerun
+from quorate.execution.rerun_outcome import Still
+
+STRATEGIES = ["exact", "cover", "auto"]
+
+
+class SentOnce(Model):
+    Job = Message(size=Int(0, 1))
+    net = Network(Job)
+    sent = Bool(init=False)
+    done = Bool(init=False)
+
+    @action(fair="weak")
+    def submit(self):
+        require(not self.sent)
+        self.sent = True
+        self.net.send(self.Job(size=1))
+
+    @receive(Job, fair="weak")
+    def run(self, m):
+        self.done = True
+
+    @invariant
+    def runs_after_send(self):
+        return self.sent or not self.done
+
+    @eventually
+    def finishes(self):
+        return self.done
+
+    @recoverable
+    def can_finish(self):
+        return self.done
+
+
+class Resent(SentOnce):
+    @action(fair="weak")
+    def resend(self):
+        require(self.sent)
+        self.net.send(self.Job(size=1))
+
+
+def declaring(model, **options):
+    return type(model.__name__, (model,), {"net": Network(SentOnce.Job, **options), "__module__": __name__})
+
+
+@pytest.mark.parametrize(
+    ("name", "strategy"), [*(("finishes", strategy) for strategy in STRATEGIES), ("can_finish", "exact")]
+)
+def test_a_message_that_is_sent_once_can_be_lost(name, strategy):
+    trace = check(SentOnce, properties=[name], strategy=strategy).verdict.trace
+    assert [step.action for step in trace.steps[1:]] == ["submit", "lose_net"]
+    assert isinstance(rerun(SentOnce(), trace).outcome, Still)
+    assert not isinstance(rerun(declaring(SentOnce, loss=False)(), trace).outcome, Still)
+
+
+@pytest.mark.parametrize("strategy", STRATEGIES)
+def test_a_pass_lists_the_declared_fairness_that_either_search_needs(strategy):
+    item = check(Resent, properties=["finishes"], strategy=strategy).assert_holds().properties["finishes"]
+    assert {(fair.action, fair.strength) for fair in item.fairness} == {
+        (n, "weak") for n in ("submit", "run", "resend")
+    }
+    assert not item.assumes_delivery
+
+
+def test_a_declared_lossless_network_is_an_assumption_of_each_temporal_verdict():
+    result = check(declaring(SentOnce, loss=False)).assert_holds()
+    assert [item.name for item in result.properties if item.assumes_delivery] == ["finishes", "can_finish"]
+
+
+def test_counts_and_deadlocks_are_those_of_the_lossless_model():
+    class Idles(Resent):
+        @action
+        def idle(self):
+            require(self.done)
+
+    # Before the send, with the job in transit, and after it has run.
+    assert check(Idles, deadlock=True).assert_holds().states.distinct == 3
+    assert check(declaring(Idles, loss=True), deadlock=True).states.distinct == 5
+
+
+class Starved(Resent):
+    busy = Bool(init=False)
+
+    @action(fair="weak")
+    def other_work(self):
+        self.busy = not self.busy
+
+    @action(fair="strong")
+    def resend(self):
+        require(not self.busy)
+        self.net.send(self.Job(size=1))
+
+    @receive(SentOnce.Job, fair="weak")
+    def run(self, m):
+        require(not self.busy)
+        self.done = True
+
+
+def test_a_weak_handler_can_still_be_starved():
+    assert isinstance(check(Starved, properties=["finishes"]).verdict, Violated)
+    assert not isinstance(prove(Starved, properties=["finishes"]).verdict, Proved)
+    check(declaring(Starved, loss=True), properties=["finishes"]).assert_holds()
+
+
+class Polls(Resent):
+    @action
+    def peek(self):
+        require(self.Job(size=1) in self.net)
+        self.done = True
+
+
+class PollsInCPython(Resent):
+    @action
+    def peek(self):
+        require(any(f"{m.size}" == "1" for m in self.net))
+        self.done = True
+
+
+class SharesHandler(Resent):
+    bag = Network(SentOnce.Job, duplicates=False, capacity=1)
+
+
+@pytest.mark.parametrize("model", [Polls, PollsInCPython, SharesHandler])
+def test_the_author_must_choose_if_code_reads_the_network_or_fair_loss_does_not_apply(model):
+    result = check(model)
+    assert result.properties["runs_after_send"].verdict.name == "holds"
+    for name in "finishes", "can_finish":
+        verdict = result.properties[name].verdict
+        assert isinstance(verdict, Inconclusive)
+        assert "loss=True" in verdict.reason
+        assert "loss=False" in verdict.reason
+    assert isinstance(result.verdict, Inconclusive)
+    check(declaring(model, loss=False)).assert_holds()
+
+
+def test_an_invariant_that_reads_the_network_sees_no_loss():
+    class Remembers(Resent):
+        @invariant
+        def was_sent(self):
+            return not self.done or self.Job(size=1) in self.net
+
+    check(Remembers).assert_holds()
+
+
+class Finishing(Model):
+    done = Bool(init=False)
+
+    @action(fair="weak")
+    def finish(self):
+        self.done = True
+
+
+def test_a_refinement_must_make_its_progress_under_loss():
+    def mapping(self):
+        return {"done": self.done}
+
+    class Once(SentOnce):
+        implements = refines(Finishing, mapping)
+
+    class Again(Resent):
+        implements = refines(Finishing, mapping)
+
+    assert check(Once, properties=["implements"]).verdict.trace.steps[-1].action == "lose_net"
+    check(Again, properties=["implements"]).assert_holds()
+
+
+def test_a_proof_needs_the_declaration_that_no_message_is_lost():
+    assert isinstance(prove(SentOnce, properties=["finishes"]).verdict, Violated)
+    assert isinstance(prove(declaring(SentOnce, loss=False), properties=["finishes"]).verdict, Proved)
+    assert isinstance(prove(Polls, properties=["finishes"]).verdict, Inconclusive)
+
+
+def test_a_state_graph_names_the_violations_that_it_cannot_draw():
+    graph = state_graph(SentOnce())
+    assert (len(graph.nodes), len(graph.notes)) == (3, 2)
+
+
+# -- properties that wait for an empty network
+
+
+def in_flight(m):
+    return len(m.net)
+
+
+def by_length(m):
+    return len(m.net) > 0 or not m.sent
+
+
+def by_truth(m):
+    return not m.sent if not m.net else True
+
+
+def by_helper(m):
+    return in_flight(m) >= 1 or not m.sent
+
+
+def by_variable(m):
+    pending = list(m.net.of(m.Job))
+    return bool(pending) or not m.sent
+
+
+def by_generator(m):
+    return any(True for _ in m.net) or not m.sent
+
+
+def by_comparison(m):
+    return m.net != set() or not m.sent
+
+
+def bounds_the_length(m):
+    return len(m.net) <= 1
+
+
+def reads_fields(m):
+    return any(job.size == 1 for job in m.net) or not m.sent
+
+
+def with_invariant(model, condition):
+    return type(model.__name__, (model,), {"quiet": invariant(condition), "__module__": __name__})
+
+
+@pytest.mark.parametrize("condition", [by_length, by_truth, by_helper, by_variable, by_generator, by_comparison])
+def test_a_property_that_waits_for_an_empty_network_is_refused(condition):
+    model, names = with_invariant(SentOnce, condition), [condition.__name__]
+    with pytest.raises(LoadError) as refused:
+        check(model, properties=names)
+    assert "Q618" in [item.code for item in refused.value.diagnostics]
+    assert isinstance(check(declaring(model, loss=True), properties=names).verdict, Violated)
+
+
+@pytest.mark.parametrize("condition", [bounds_the_length, reads_fields])
+def test_other_reads_of_the_network_are_accepted(condition):
+    check(with_invariant(SentOnce, condition), properties=[condition.__name__]).assert_holds()
+
+
+def test_a_network_from_which_a_step_discards_can_become_empty():
+    class Consumes(SentOnce):
+        def run(self, m):
+            self.net.discard(m)
+
+    assert isinstance(check(with_invariant(Consumes, by_length), properties=["by_length"]).verdict, Violated)
