@@ -259,8 +259,8 @@ def _success_headline(result: CheckResult) -> str:
     caveat = "" if not vacuous else ", but cannot fail" if len(passed) == 1 else f", {vacuous} of them vacuously"
     if stopping := stopping_actions(result.verdict):
         caveat += f", if {printable(describe_stopping(stopping))}"
-    if names := [printable(prop.name) for prop in passed if prop.assumes_delivery]:
-        subject = "this assumes" if len(names) == len(passed) else _format_assuming(names)
+    if lossless := [printable(prop.name) for prop in passed if prop.assumes_delivery]:
+        subject = "this assumes" if len(lossless) == len(passed) else _format_assuming(lossless)
         caveat += f"; {subject} that {NO_LOSS}"
     return f"{_format_passed_properties(passed)} {scope}{caveat}{format_unchecked(result)}"
 

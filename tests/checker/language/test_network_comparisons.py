@@ -57,12 +57,11 @@ def test_the_default_network_compares_as_its_set_of_messages(checked, other, mes
     tests = [*(f"NET {op} {other}" for op in operators), *(f"{other} {op} NET" for op in operators)]
     tests += [f"same(NET, {other})", f"NET in [{other}]", f"(local := NET) == {other}"]
     results = f"[{', '.join(tests)}]"
-    checked(
-        f"{results.replace('NET', 'self.net')} == {results.replace('NET', 'set(self.net)')}", message=message
-    ).assert_holds()
+    condition = f"{results.replace('NET', 'self.net')} == {results.replace('NET', 'set(self.net)')}"
+    checked(condition, "loss=True", message).assert_holds()
 
 
-@pytest.mark.parametrize("options", ["", "duplicates=False, capacity=2", "order='fifo', capacity=2"])
+@pytest.mark.parametrize("options", ["loss=True", "duplicates=False, capacity=2", "order='fifo', capacity=2"])
 @pytest.mark.parametrize(
     "condition",
     ["self.net != []", "self.net != 0", "Counter() != self.net", "not same((), self.net)", "self.queue != self.net"],

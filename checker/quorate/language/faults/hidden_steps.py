@@ -7,6 +7,7 @@ import ast
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from types import FunctionType
+from typing import Any
 
 from quorate.data.errors import Diagnostic, join_names
 from quorate.language.actions import Action
@@ -27,7 +28,7 @@ def hidden_step_errors(model: Model) -> Iterator[Diagnostic]:
     for name in timer_variables(type(model)):
         if (problem := _timer_problem(model, name, steps)) is not None:
             declared = find_declaration(type(model), name)
-            yield Diagnostic("Q619", problem[0], declared and declared.span(), problem[1])
+            yield Diagnostic("Q619", problem[0], None if declared is None else declared.span(), problem[1])
 
 
 @dataclass(frozen=True)
@@ -97,8 +98,8 @@ def _down_test_errors(graph: CallGraph, step: _Step) -> Iterator[Diagnostic]:
 
 
 def _down_tests(
-    graph: CallGraph, function: FunctionType, nodes: Collection[str], callers: tuple[FunctionType, ...]
-) -> Iterator[tuple[FunctionType, ast.AST]]:
+    graph: CallGraph, function: Any, nodes: Collection[str], callers: tuple[FunctionType, ...]
+) -> Iterator[tuple[FunctionType, ast.expr]]:
     """Yield the places where a function, or a helper to which it passes them, tests whether some `nodes` are down."""
     tree = function_tree(function)
     if tree is None or not nodes or function in callers:
@@ -106,7 +107,7 @@ def _down_tests(
     for node in tree_nodes(tree):
         tested = _tested_node(node)
         if tested is not None and ast.unparse(tested) in nodes and not _is_guard(function):
-            yield function, node
+            yield function, tested
         for callee, arguments in graph.bound_callees(node, function) if isinstance(node, ast.Call) else ():
             passed = [name for name, value in arguments.items() if ast.unparse(value) in nodes]
             yield from _down_tests(graph, callee, passed, (*callers, function))
