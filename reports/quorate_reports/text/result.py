@@ -16,7 +16,7 @@ from quorate.data.reasons.advice import (
     command_label,
     describe_note,
 )
-from quorate.data.reasons.inconclusive import OnlySimulated
+from quorate.data.reasons.inconclusive import OnlySimulated, UndecidedUnderLoss
 from quorate.data.reasons.size_advice import SizeAdvice, describe_size_advice
 from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace
@@ -166,6 +166,9 @@ def format_headline(result: CheckResult) -> str:
             return f"No violation in {format_walks(result.walks)}" + f"; {printable(reason)}" * has_own_reason
         case Inconclusive(reason) if result.counted == "no states" and result.states.depth:
             return f"No violation in runs of up to {pluralize(result.states.depth - 1, 'step')}; {printable(reason)}"
+        case Inconclusive(reason, why=UndecidedUnderLoss()):
+            name = next(prop.name for prop in result.properties if prop.verdict == result.verdict)
+            return f"{printable(name)} is inconclusive: {printable(reason)}"
         case Inconclusive(reason):
             return f"Inconclusive after {_format_count(result)}: {printable(reason)}"
         case Holds() | HoldsWithinBounds() | Proved():

@@ -157,6 +157,11 @@ def test_the_author_must_choose_if_code_reads_the_network_or_fair_loss_does_not_
     check(declaring(model, loss=False)).assert_holds()
 
 
+def test_an_unfinished_search_with_losses_is_no_pass():
+    verdict = check(Resent, max_states=4).verdict
+    assert (verdict.name, verdict.cause) == ("inconclusive", "states")
+
+
 def test_an_invariant_that_reads_the_network_sees_no_loss():
     class Remembers(Resent):
         @invariant

@@ -58,7 +58,7 @@ def under_loss(build: ModelBuild, lossless: PropertyResult, lossy: PropertyResul
     match lossy.verdict:
         case Violated(trace):
             return replace(lossy, verdict=Violated(with_notes(trace, NeedsLoss(network))))
-        case Inconclusive(why):
+        case Inconclusive(why=why):
             return replace(lossy, verdict=Inconclusive(UndecidedUnderLoss(network, why)))
     verdict = worst_verdict((lossy.verdict, lossless.verdict))
     return replace(lossless, verdict=verdict, fairness=_declared_fairness(build, lossless, lossy))

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
+from quorate.data.reasons.inconclusive import UndecidedUnderLoss
 from quorate.data.reasons.size_advice import MAX_SUGGESTIONS, SizeAdvice
 from quorate.data.results import CheckResult
 from quorate.data.trace import TEMPORAL_KINDS
@@ -63,6 +64,8 @@ def suggest_next_steps(
             return suggest_show(files)
         case Vacuous():
             return [suggest_explore(options.model)]
+        case Inconclusive(why=UndecidedUnderLoss()):
+            return []
         case Inconclusive(_, cause):
             if options.store is not None:
                 return [_suggest_disk_search(options, params, "resume", options.store, "--resume")]
