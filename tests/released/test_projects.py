@@ -25,6 +25,9 @@ TYPED = [(release, line) for release in RELEASES for line in ANSWERS["commands"]
 [LATEST_RELEASE] = [path.parents[1] for path in HERE.glob("*/project/test_users.py")]
 REPLAY_STRINGS = {"double_click": "0:4", "two_threads": "t1@races.py:33.1x1"}
 """The schedules that release 1.0.0 reported for the failing tests of its `races.py`."""
+NO_LOSS = ("Network(Update)", "Network(Update, loss=False)")
+UPGRADE_STEPS = {"1.5.0": {"votes.py": NO_LOSS, "narrowed/votes.py": NO_LOSS}, "1.6.0": {"rumors.py": NO_LOSS}}
+"""The edits that the changelog prescribes for models whose recorded verdict has been corrected since."""
 
 
 def test_known_releases_are_recorded():
@@ -57,8 +60,10 @@ def test_a_summary_has_only_the_exit_code_verdicts_and_counts():
 
 @pytest.fixture
 def project(request, tmp_path, monkeypatch):
-    """A copy of a release's project, set as the working directory."""
+    """A copy of a release's project after its upgrade steps, set as the working directory."""
     folder = shutil.copytree(request.param / "project", tmp_path / "project")
+    for name, (old, new) in UPGRADE_STEPS.get(request.param.name, {}).items():
+        (folder / name).write_text((folder / name).read_text().replace(old, new))
     monkeypatch.chdir(folder)
     return folder
 
