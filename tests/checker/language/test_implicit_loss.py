@@ -9,14 +9,17 @@ from quorate import (
     Model,
     Network,
     action,
+    always,
     check,
     eventually,
+    implies,
     invariant,
     prove,
     receive,
     recoverable,
     refines,
     require,
+    run_suite,
 )
 from quorate.analyses.show.state_graph import state_graph
 from quorate.data.errors import LoadError
@@ -144,7 +147,13 @@ class SharesHandler(Resent):
     bag = Network(SentOnce.Job, duplicates=False, capacity=1)
 
 
-@pytest.mark.parametrize("model", [Polls, PollsInCPython, SharesHandler])
+class HasLossAction(Resent):
+    @receive(SentOnce.Job)
+    def lose_net(self, m):
+        pass
+
+
+@pytest.mark.parametrize("model", [Polls, PollsInCPython, SharesHandler, HasLossAction])
 def test_the_author_must_choose_if_code_reads_the_network_or_fair_loss_does_not_apply(model):
     result = check(model)
     assert result.properties["runs_after_send"].verdict.name == "holds"
@@ -155,6 +164,23 @@ def test_the_author_must_choose_if_code_reads_the_network_or_fair_loss_does_not_
         assert "loss=False" in verdict.reason
     assert isinstance(result.verdict, Inconclusive)
     check(declaring(model, loss=False)).assert_holds()
+
+
+def test_a_formula_that_states_its_own_fairness_depends_on_loss():
+    class StatesFairness(SentOnce):
+        def is_idle(self):
+            return self.done or not self.enabled(self.run, self.Job(size=1))
+
+        def was_sent(self):
+            return self.sent
+
+        def is_done(self):
+            return self.done
+
+        formula = implies(always(eventually(is_idle)), always(implies(was_sent, eventually(is_done))))
+
+    assert isinstance(check(StatesFairness, properties=["formula"]).verdict, Inconclusive)
+    assert isinstance(check(declaring(StatesFairness, loss=True), properties=["formula"]).verdict, Violated)
 
 
 def test_an_unfinished_search_with_losses_is_no_pass():
@@ -196,6 +222,7 @@ def test_a_refinement_must_make_its_progress_under_loss():
 def test_a_proof_needs_the_declaration_that_no_message_is_lost():
     assert isinstance(prove(SentOnce, properties=["finishes"]).verdict, Violated)
     assert isinstance(prove(declaring(SentOnce, loss=False), properties=["finishes"]).verdict, Proved)
+    assert isinstance(prove(Resent, properties=["finishes"]).verdict, Proved)
     assert isinstance(prove(Polls, properties=["finishes"]).verdict, Inconclusive)
 
 
@@ -236,6 +263,18 @@ def by_comparison(m):
     return m.net != set() or not m.sent
 
 
+def is_quiet(net):
+    return len(net) == 0
+
+
+def by_argument(m):
+    return not is_quiet(m.net) or not m.sent
+
+
+def sends_nothing_early(m):
+    return m.sent or len(m.net) == 0
+
+
 def bounds_the_length(m):
     return len(m.net) <= 1
 
@@ -248,7 +287,9 @@ def with_invariant(model, condition):
     return type(model.__name__, (model,), {"quiet": invariant(condition), "__module__": __name__})
 
 
-@pytest.mark.parametrize("condition", [by_length, by_truth, by_helper, by_variable, by_generator, by_comparison])
+@pytest.mark.parametrize(
+    "condition", [by_length, by_truth, by_helper, by_variable, by_generator, by_comparison, by_argument]
+)
 def test_a_property_that_waits_for_an_empty_network_is_refused(condition):
     model, names = with_invariant(SentOnce, condition), [condition.__name__]
     with pytest.raises(LoadError) as refused:
@@ -257,7 +298,7 @@ def test_a_property_that_waits_for_an_empty_network_is_refused(condition):
     assert isinstance(check(declaring(model, loss=True), properties=names).verdict, Violated)
 
 
-@pytest.mark.parametrize("condition", [bounds_the_length, reads_fields])
+@pytest.mark.parametrize("condition", [sends_nothing_early, bounds_the_length, reads_fields])
 def test_other_reads_of_the_network_are_accepted(condition):
     check(with_invariant(SentOnce, condition), properties=[condition.__name__]).assert_holds()
 
@@ -268,3 +309,25 @@ def test_a_network_from_which_a_step_discards_can_become_empty():
             self.net.discard(m)
 
     assert isinstance(check(with_invariant(Consumes, by_length), properties=["by_length"]).verdict, Violated)
+
+
+def test_discarding_only_some_types_of_messages_leaves_the_network_nonempty():
+    class DiscardsAcks(SentOnce):
+        Ack = Message()
+        net = Network(SentOnce.Job, Ack)
+
+        @receive(Ack)
+        def forget(self, m):
+            self.net.discard(m)
+
+    with pytest.raises(LoadError, match="Q618"):
+        check(with_invariant(DiscardsAcks, by_length), properties=["by_length"])
+
+
+def test_declaring_that_no_message_is_lost_loses_the_temporal_claims(tmp_path):
+    source = f"from {__name__} import *\n\nclass Mine(Resent):\n    net = Network(SentOnce.Job)\n"
+    (tmp_path / "quorate.toml").write_text('[[check]]\nmodel = "mine.py:Mine"\n')
+    (tmp_path / "mine.py").write_text(source)
+    run_suite(tmp_path, update=True, workers=1).assert_verified()
+    (tmp_path / "mine.py").write_text(source.replace("Job)", "Job, loss=False)"))
+    assert {loss.subject for loss in run_suite(tmp_path, workers=1).lost_claims} == {"finishes", "can_finish"}

@@ -205,6 +205,40 @@ class ObservedByPeer(SendsToPeer):
         self.beat[peer] = 3
 
 
+class ObservedInHelper(SendsToPeer):
+    def is_late(self, n):
+        return self.beat[n] == 0
+
+    @action(n=Pulse.N, peer=Pulse.N)
+    def suspect(self, n, peer):
+        require(self.is_late(peer))
+
+
+class OwnTimerInHelper(ObservedInHelper):
+    def suspect(self, n, peer):
+        me = n
+        require(self.is_late(me))
+
+
+class ReadIntoLocal(Unowned):
+    def send(self, n):
+        left = self.beat
+        require(left == 0)
+        self.beat = 3
+
+    @action
+    def postpone(self):
+        require(self.beat == 1)
+        self.beat = 2
+
+
+class HasFallback(Unowned):
+    @action
+    def expire(self):
+        require(self.beat == 0)
+        self.beat = None
+
+
 class Deadline(Unowned):
     """A node may stop the timer early, but the timeout needs none."""
 
@@ -219,7 +253,18 @@ class Deadline(Unowned):
 
 
 @pytest.mark.parametrize(
-    "model", [Unowned, NeedsPeer, Observed, RestartedButUnowned, HandledInTwoSteps, HandledInCPython, ObservedByPeer]
+    "model",
+    [
+        Unowned,
+        NeedsPeer,
+        Observed,
+        RestartedButUnowned,
+        HandledInTwoSteps,
+        HandledInCPython,
+        ObservedByPeer,
+        ObservedInHelper,
+        ReadIntoLocal,
+    ],
 )
 def test_a_timer_that_a_crash_keeps_from_expiring_is_refused(model):
     with pytest.raises(LoadError) as refused:
@@ -228,6 +273,6 @@ def test_a_timer_that_a_crash_keeps_from_expiring_is_refused(model):
     assert "Q619" not in [item.code for item in lint_model(with_faults(model, partition={"N": 1}))]
 
 
-@pytest.mark.parametrize("model", [Pulse, SendsToPeer, Restarted, Deadline])
+@pytest.mark.parametrize("model", [Pulse, SendsToPeer, Restarted, Deadline, OwnTimerInHelper, HasFallback])
 def test_a_timer_that_expires_despite_a_crash_is_accepted(model):
     assert not [item for item in lint_model(with_faults(model, crash=1)) if item.severity == "error"]

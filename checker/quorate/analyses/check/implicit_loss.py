@@ -12,6 +12,7 @@ from dataclasses import replace
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import UsageError
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
+from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Holds, HoldsWithinBounds, worst_verdict
 from quorate.language.fair_loss import assumes_delivery, implicitly_lossy_networks
 from quorate.language.loading.property_selection import select_properties
@@ -19,6 +20,7 @@ from quorate.language.model import Model
 from quorate.language.refinement import Refinement
 from quorate.search.liveness.lossy_model import NoLossyModel, lossy_build, under_loss
 
+NEED_DECLARED_FAIRNESS = ("eventually", "always_eventually", "eventually_always", "leads_to")
 Search = Callable[[ModelBuild, Sequence[str]], CheckResult]
 
 
@@ -45,7 +47,8 @@ def _claims_progress(item: PropertyResult, model: Model) -> bool:
         [prop] = select_properties(model, [item.name])
         assert isinstance(prop, Refinement)
         return bool(prop.abstract_model(model)._meta.fairness)
-    return item.kind == "recoverable" or bool(item.fairness)
+    # A formula may state its own fairness, with `enabled`.
+    return bool(item.fairness) or (item.kind in TEMPORAL_KINDS and item.kind not in NEED_DECLARED_FAIRNESS)
 
 
 def _decide_under_loss(build: ModelBuild, passes: Sequence[PropertyResult], search: Search) -> Iterator[PropertyResult]:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from types import FunctionType
 from typing import Any
 
+from quorate.language.actions import ActionDeclaration
 from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.code_analysis.members import method_function
 from quorate.language.code_analysis.overrides import LIST_ATTRIBUTES
@@ -16,9 +17,13 @@ from quorate.language.types import loss_actions
 
 
 def check_loss_overrides(model: Any) -> None:
-    """Raise LoadError if a plain method has the name of a message-loss step, and the model never calls it."""
+    """Raise LoadError if an action, or a method that the model never calls, has the name of a message-loss step."""
     for step, network in loss_actions(model._meta.variables).items():
-        if isinstance(model._meta.lookup(step), FunctionType) and not _is_used(model, step):
+        member = model._meta.lookup(step)
+        if isinstance(member, ActionDeclaration):
+            message = f"the action {step} has the name of the step that loses a message"
+            raise error_at(type(model), "Q007", message, step, "rename the action")
+        if isinstance(member, FunctionType) and not _is_used(model, step):
             message = f"{step} has no effect: the step that loss=True adds cannot be overridden"
             hint = f"declare {network} without loss=True, and drop messages in a @receive handler"
             raise error_at(type(model), "Q007", message, step, hint)

@@ -5,9 +5,8 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass
-from types import FunctionType
-from typing import Any
+from functools import cached_property
+from typing import Any, NamedTuple
 
 from quorate.data.errors import Diagnostic, join_names
 from quorate.language.actions import Action
@@ -20,57 +19,81 @@ from quorate.language.timers import TICK, timer_variables
 
 def hidden_step_errors(model: Model) -> Iterator[Diagnostic]:
     """Yield the errors of a model with injected crashes."""
-    graph = CallGraph(type(model))
     actions = [action for action in model._meta.actions if action.name not in (TICK, *model.fault_actions)]
-    steps = [_Step(action, list(graph.nodes([action.body]))) for action in actions if action.kind != "init"]
+    steps = [_Step(model, action) for action in actions if action.kind != "init"]
     for step in steps:
-        yield from _down_test_errors(graph, step)
+        yield from _down_test_errors(step)
     for name in timer_variables(type(model)):
         if (problem := _timer_problem(model, name, steps)) is not None:
             declared = find_declaration(type(model), name)
             yield Diagnostic("Q619", problem[0], None if declared is None else declared.span(), problem[1])
 
 
-@dataclass(frozen=True)
+class _Use(NamedTuple):
+    """A syntax node in a function, in which the expressions `up` stand for nodes that must be up."""
+
+    path: str
+    node: ast.AST
+    up: Collection[str]
+
+
 class _Step:
-    """An action, with the syntax nodes of its guards, its body and its helpers."""
+    """The source of an action, with its fault guards and its helpers."""
 
-    action: Action
-    nodes: list[tuple[FunctionType, ast.AST]]
+    def __init__(self, model: Model, action: Action) -> None:
+        self.action = action
+        self.graph = CallGraph(type(model))
 
-    @property
+    @cached_property
     def up_nodes(self) -> list[str]:
         """The expressions for the nodes that must be up."""
-        tested = (_tested_node(node) for function, node in self.nodes if _is_guard(function))
-        nodes = list(dict.fromkeys(ast.unparse(node) for node in tested if node is not None))
+        nodes = self.graph.nodes([self.action.body])
+        tested = (_tested_node(node) for function, node in nodes if _is_guard(function.__code__.co_filename))
+        texts = list(dict.fromkeys(ast.unparse(node) for node in tested if node is not None))
         # The guard of a handler may branch on the message, but each branch tests only the receiver.
-        return nodes if self.action.message is None else nodes[:1]
+        return texts if self.action.message is None else texts[:1]
+
+    @cached_property
+    def uses(self) -> list[_Use]:
+        return [use for use in self._uses_in(self.action.body, self.up_nodes, ()) if not _is_guard(use.path)]
+
+    def _uses_in(self, function: Any, up: Collection[str], callers: tuple[Any, ...]) -> Iterator[_Use]:
+        tree = function_tree(function)
+        if tree is None or function in callers:
+            return
+        nodes = tree_nodes(tree)
+        up = {*up, *_aliases(nodes, up)}
+        comprehensions = (node for node in nodes if hasattr(node, "generators"))
+        shadowed = {node: _loop_variables(outer) for outer in comprehensions for node in ast.walk(outer)}
+        for node in nodes:
+            visible = up - shadowed.get(node, set())
+            yield _Use(function.__code__.co_filename, node, visible)
+            for callee, arguments in self.graph.bound_callees(node, function) if isinstance(node, ast.Call) else ():
+                passed = [text for name, value in arguments.items() for text in _renamed(visible, value, name)]
+                yield from self._uses_in(callee, passed, (*callers, function))
 
     def writes(self, timer: str) -> bool:
-        return any(written_variable(node) == timer for _, node in self.nodes)
+        return any(written_variable(use.node) == timer for use in self.uses)
 
-    def reads_ticks_left(self, timer: str) -> bool:
-        """Return True if the action reads a timer other than to test whether it is off."""
-        mentions = sum(isinstance(node, ast.Attribute) and node.attr == timer for _, node in self.nodes)
-        stores = [node for _, node in self.nodes if isinstance(getattr(node, "ctx", None), ast.Store)]
-        return mentions > sum(_is_timer(node, timer) for node in stores) + len(self._comparisons(timer, None))
+    def reads(self, timer: str) -> list[tuple[_Use, ast.AST]]:
+        """Return the places that read the ticks left in a timer, each with the node around it."""
+        reads = []
+        for use in self.uses:
+            # Only the outermost subscript of `self.timer[a][b]` is the timer.
+            for child in () if _is_timer(use.node, timer) else ast.iter_child_nodes(use.node):
+                is_read = _is_timer(child, timer) and isinstance(getattr(child, "ctx", None), ast.Load)
+                if is_read and not _tests_if_off(use.node):
+                    reads.append((use._replace(node=child), use.node))
+        return reads
 
-    def expiries(self, timer: str) -> list[ast.expr]:
-        """Return the timers that the action compares with 0, to test whether they are due."""
-        return self._comparisons(timer, 0)
-
-    def _comparisons(self, timer: str, constant: int | None) -> list[ast.expr]:
-        operators = (ast.Is, ast.IsNot, ast.Eq, ast.NotEq) if constant is None else (ast.Eq, ast.LtE)
-        return [
-            node.left
-            for _, node in self.nodes
-            if isinstance(node, ast.Compare) and _is_timer(node.left, timer) and isinstance(node.ops[0], operators)
-            if isinstance(other := node.comparators[0], ast.Constant) and other.value == constant
-        ]
+    def always_handles(self, timer: str) -> bool:
+        """Return True if a due timer alone enables the step, which then sets that timer."""
+        conditions = filter(None, (_condition_of(use.node) for use in self.uses))
+        return self.writes(timer) and all(_is_expiry(condition, timer) for condition in conditions)
 
 
-def _is_guard(function: FunctionType) -> bool:
-    return is_generated_path(path := function.__code__.co_filename) and " with faults " in path
+def _is_guard(path: str) -> bool:
+    return is_generated_path(path) and " with faults " in path
 
 
 def _tested_node(node: ast.AST) -> ast.expr | None:
@@ -81,36 +104,32 @@ def _tested_node(node: ast.AST) -> ast.expr | None:
     return None
 
 
-def _is_timer(node: ast.AST, timer: str) -> bool:
-    while isinstance(node, ast.Subscript):
-        node = node.value
-    return isinstance(node, ast.Attribute) and node.attr == timer
+def _renamed(texts: Collection[str], value: ast.expr, name: str) -> list[str]:
+    """Return the expressions such as `n` or `m.dst` among `texts` that start with a value, given its new `name`."""
+    source = ast.unparse(value)
+    return [name + text.removeprefix(source) for text in texts if source in (text, text.partition(".")[0])]
 
 
-# -- tests of a node that must be up
+def _aliases(nodes: Collection[ast.AST], texts: Collection[str]) -> Iterator[str]:
+    for node in nodes:
+        match node:
+            case ast.Assign([ast.Name(name)], value):
+                yield from _renamed(texts, value, name)
+            case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)):
+                for target, value in zip(targets, values, strict=False):
+                    yield from _renamed(texts, value, ast.unparse(target))
 
 
-def _down_test_errors(graph: CallGraph, step: _Step) -> Iterator[Diagnostic]:
-    for function, test in _down_tests(graph, step.action.body, step.up_nodes, ()):
-        message = f"a crash of this node disables {step.action.name}, so the test never finds it down"
-        hint = "if a Party takes the step, make it the first argument: @action(s=service, ...); or else omit the test"
-        yield Diagnostic("Q619", message, node_span(test, function.__code__.co_filename), hint)
+def _loop_variables(comprehension: Any) -> set[str]:
+    return {ast.unparse(loop.target) for loop in comprehension.generators}
 
 
-def _down_tests(
-    graph: CallGraph, function: Any, nodes: Collection[str], callers: tuple[FunctionType, ...]
-) -> Iterator[tuple[FunctionType, ast.expr]]:
-    """Yield the places where a function, or a helper to which it passes them, tests whether some `nodes` are down."""
-    tree = function_tree(function)
-    if tree is None or not nodes or function in callers:
-        return
-    for node in tree_nodes(tree):
-        tested = _tested_node(node)
-        if tested is not None and ast.unparse(tested) in nodes and not _is_guard(function):
-            yield function, tested
-        for callee, arguments in graph.bound_callees(node, function) if isinstance(node, ast.Call) else ():
-            passed = [name for name, value in arguments.items() if ast.unparse(value) in nodes]
-            yield from _down_tests(graph, callee, passed, (*callers, function))
+def _down_test_errors(step: _Step) -> Iterator[Diagnostic]:
+    for use in step.uses:
+        if (tested := _tested_node(use.node)) is not None and ast.unparse(tested) in use.up:
+            message = f"a crash of this node disables {step.action.name}, so the test never finds it down"
+            hint = "if a Party takes the step, make it the first argument: @action(s=service, ...); or omit the test"
+            yield Diagnostic("Q619", message, node_span(tested, use.path), hint)
 
 
 # -- timers
@@ -118,19 +137,13 @@ def _down_tests(
 
 def _timer_problem(model: Model, timer: str, steps: list[_Step]) -> tuple[str, str] | None:
     """Return the message and the hint if a crash can keep a timer from being handled."""
-    readers = [step for step in steps if step.reads_ticks_left(timer)]
-    writers = [step for step in steps if step.writes(timer)]
     is_paused = timer in model._paused_timers
-    if is_paused and (observers := [step for step in readers if _observes(step, timer)]):
+    observers = [step for step in steps if any(_first_key(use.node) not in use.up for use, _ in step.reads(timer))]
+    if is_paused and observers:
         message = f"{timer} pauses while its node is down, although {_names(observers)} can still run"
-        return (
-            message,
-            f"make its keeper, a node or a Party, the first key: Map(keeper, Map({model._failing}, ...))",
-        )
-    handlers = [step for step in readers if step in writers]
-    # Without such a handler, one step notices the timeout, and another restarts the timer.
-    groups = [handlers] if handlers else [readers, writers]
-    blocked = [step for group in groups for step in _blocked_by_crash(group, timer, is_paused=is_paused)]
+        return message, f"make its keeper, a node or a Party, the first key: Map(keeper, Map({model._failing}, ...))"
+    # The node of a paused timer is up whenever that timer stops time.
+    blocked = _blocked_handlers(steps, timer, nodes_up=int(is_paused))
     if not blocked:
         return None
     if is_paused:
@@ -140,23 +153,59 @@ def _timer_problem(model: Model, timer: str, steps: list[_Step]) -> tuple[str, s
     return message, f"declare it as Map({model._failing}, Timer(...)), or handle it in an action without that node type"
 
 
-def _blocked_by_crash(steps: list[_Step], timer: str, *, is_paused: bool) -> list[_Step]:
-    """Return the steps that a crash can disable, unless they do not handle the timeout and others remain."""
-    # The node of a paused timer is up whenever that timer stops time.
-    blocked = [step for step in steps if len(step.up_nodes) > int(is_paused)]
-    return blocked if len(blocked) == len(steps) else [step for step in blocked if step.expiries(timer)]
+def _blocked_handlers(steps: list[_Step], timer: str, *, nodes_up: int) -> list[_Step]:
+    """Return the steps that may be needed to handle a timeout, and that a crash can disable."""
+    involved = [step for step in steps if step.writes(timer) or step.reads(timer)]
+    blocked = [step for step in involved if len(step.up_nodes) > nodes_up]
+    others = [step for step in involved if step not in blocked]
+    # A handler needs a message too.
+    if any(step.action.message is None and step.always_handles(timer) for step in others):
+        return []
+    if not any(step.reads(timer) for step in others) or not any(step.writes(timer) for step in others):
+        return blocked
+    # A step that only starts or cancels the timer, or that needs time to be left, handles no timeout.
+    return [step for step in blocked if not all(_is_not_due(test) for _, test in step.reads(timer))]
 
 
-def _observes(step: _Step, timer: str) -> bool:
-    """Return True if a step can handle the timeout of a node that is down."""
-    if not step.up_nodes:
-        return step.writes(timer) or bool(step.expiries(timer))
-    own = {node for function, node in step.nodes if function.__name__ == step.action.name}
-    for due in own.intersection(step.expiries(timer)):
-        match due:
-            case ast.Subscript(ast.Attribute(), ast.Name(key)) if key in step.action.arguments:
-                if key not in step.up_nodes:
-                    return True
+def _is_timer(node: ast.AST, timer: str) -> bool:
+    while isinstance(node, ast.Subscript):
+        node = node.value
+    return isinstance(node, ast.Attribute) and node.attr == timer
+
+
+def _first_key(node: ast.AST) -> str | None:
+    while isinstance(node, ast.Subscript) and isinstance(node.value, ast.Subscript):
+        node = node.value
+    return ast.unparse(node.slice) if isinstance(node, ast.Subscript) else None
+
+
+def _tests_if_off(node: ast.AST) -> bool:
+    match node:
+        case ast.Compare(_, [_], [ast.Constant(None)]):
+            return True
+    return False
+
+
+def _is_not_due(test: ast.AST) -> bool:
+    match test:
+        case ast.Compare(_, [ast.Gt() | ast.NotEq()], [ast.Constant(0)]):
+            return True
+        case ast.Compare(_, [ast.Gt() | ast.GtE() | ast.Eq()], [ast.Constant(int(ticks))]):
+            return ticks > 0
+    return False
+
+
+def _condition_of(node: ast.AST) -> ast.expr | None:
+    match node:
+        case ast.Call(ast.Name("require" | "within"), [condition, *_]) | ast.If(condition):
+            return condition
+    return None
+
+
+def _is_expiry(test: ast.AST, timer: str) -> bool:
+    match test:
+        case ast.Compare(left, [ast.Eq() | ast.LtE()], [ast.Constant(0)]):
+            return _is_timer(left, timer)
     return False
 
 

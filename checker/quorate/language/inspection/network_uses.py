@@ -13,6 +13,7 @@ from quorate.language.fair_loss import default_networks
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.source.locations import node_span
+from quorate.language.types import MessageType, NetworkType
 
 KEEPS_EMPTINESS = ("list", "set", "frozenset", "tuple", "sorted", "len", "sum")
 """The built-in functions whose result is false exactly if the network is empty."""
@@ -43,8 +44,10 @@ def emptiness_errors(model: Model, prop: Property) -> Iterator[Diagnostic]:
         return
     source = _Source(model, prop.functions)
     for name, kind in networks.items():
-        tests = [use for use in source.attributes(name) if source.tests_emptiness(use, len(kind.messages))]
-        if tests and not _can_shrink(model, name):
+        uses = source.attributes(name)
+        tests = [use for use in uses if source.tests_emptiness(use, len(kind.messages))]
+        tests = [use for use in tests if prop.kind != "invariant" or not source.only_excuses_the_start(use, prop)]
+        if tests and not _discarded_types(model, name, kind).issuperset(kind.messages):
             message = f"{prop.name} tests whether {name} is empty, but the default network keeps every message"
             yield from (Diagnostic("Q618", message, source.span(use), EMPTINESS_HINT) for use in tests)
 
@@ -55,8 +58,17 @@ def _is_goal(model: Model, prop: Property) -> bool:
     return prop.kind != "reachable" and any(goal.name == prop.name.partition("(")[0] for goal in goals)
 
 
-def _can_shrink(model: Model, network: str) -> bool:
-    return "discard" in _Source(model, [action.body for action in model._meta.actions]).methods_of(network)
+def _discarded_types(model: Model, network: str, kind: NetworkType) -> set[MessageType]:
+    """Return the types of the messages that some action may remove from a network."""
+    discarded: set[MessageType] = set()
+    for action in model._meta.actions:
+        source = _Source(model, [action.body])
+        for call in (source.parents[method] for method in source.attributes("discard")):
+            match call:
+                case ast.Call(ast.Attribute(ast.Attribute(_, name)), [message]) if name == network:
+                    is_received = action.message is not None and _is_name(message, action.arg_names[0])
+                    discarded.update(action.message.options if action.message and is_received else kind.messages)
+    return discarded
 
 
 class _Source:
@@ -88,6 +100,19 @@ class _Source:
             values += [item for item in self._derived_from(value, message_types) if item not in values]
         return False
 
+    def only_excuses_the_start(self, use: ast.expr, prop: Property) -> bool:
+        """Return True for `return len(net) == 0 or ...`, which states something about every state after a send."""
+        node: ast.AST = self.parents[use]
+        if isinstance(node, ast.Call) and _is_name(node.func, "len"):
+            node = self.parents[node]
+        match node:
+            case ast.UnaryOp(ast.Not()) | ast.Compare(ast.Call(), [ast.Eq()], [ast.Constant(0)]):
+                while isinstance(self.parents[node], ast.BoolOp):
+                    node = self.parents[node]
+                is_root = self.owners[node] is definition_tree(prop.predicate)
+                return is_root and isinstance(self.parents[node], ast.Return)
+        return False
+
     def _derived_from(self, value: ast.AST, message_types: int) -> list[ast.AST]:
         """Return the expressions that are empty, or zero, exactly if `value` is."""
         match parent := self.parents[value]:
@@ -95,6 +120,10 @@ class _Source:
                 return [parent]
             case ast.Call(function) if function is value:
                 return [parent]
+            case ast.Call(ast.Name(helper) | ast.Attribute(_, helper), arguments):
+                position = arguments.index(value) - len(arguments)
+                trees = (tree for tree in self.paths if tree.name == helper and len(tree.args.args) >= len(arguments))
+                return [n for tree in trees for n in tree_nodes(tree) if _is_name(n, tree.args.args[position].arg)]
             case ast.Attribute(_, "of") if message_types == 1:
                 return [parent]
             case ast.BinOp(op=ast.Add()):

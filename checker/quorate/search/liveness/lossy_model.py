@@ -59,7 +59,8 @@ def under_loss(build: ModelBuild, lossless: PropertyResult, lossy: PropertyResul
         case Violated(trace):
             return replace(lossy, verdict=Violated(with_notes(trace, NeedsLoss(network))))
         case Inconclusive(why=why):
-            return replace(lossy, verdict=Inconclusive(UndecidedUnderLoss(network, why)))
+            reason = UndecidedUnderLoss(network, why)
+            return replace(lossy, verdict=Inconclusive(reason), proof=lossy.proof and replace(lossy.proof, why=reason))
     verdict = worst_verdict((lossy.verdict, lossless.verdict))
     return replace(lossless, verdict=verdict, fairness=_declared_fairness(build, lossless, lossy))
 

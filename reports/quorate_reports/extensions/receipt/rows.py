@@ -10,7 +10,7 @@ from quorate.analyses.mutation.mutants import Mutant
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
-from quorate.data.verdict import Holds, HoldsWithinBounds, Proved, describe_stopping, stopping_actions
+from quorate.data.verdict import NO_LOSS, Holds, HoldsWithinBounds, Proved, describe_stopping, stopping_actions
 from quorate.extensions.database.mutants import UNIQUE_DROPPED
 from quorate.extensions.receipt.code_evidence import ConformanceEvidence
 from quorate.extensions.receipt.receipt_findings import (
@@ -85,6 +85,8 @@ def _summarize_check(receipt: Receipt) -> str:
     scope = " within its bounds" if isinstance(result.verdict, HoldsWithinBounds) else ""
     if stopping := stopping_actions(result.verdict):
         scope += f", if {describe_stopping(stopping)}"
+    if lossless := [item.name for item in result.properties if item.assumes_delivery]:
+        scope += f" ({join_names(lossless)} only if {NO_LOSS})"
     proved = "" if receipt.proof is None else _summarize_proof(receipt.proof)
     return f"holds in {pluralize(result.states.distinct, 'state')}{scope}{proved}"
 

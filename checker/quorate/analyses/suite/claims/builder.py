@@ -77,7 +77,7 @@ def _with_setting(claim: SuiteClaim, outcome: CheckOutcome, model: Model) -> Sui
     is_complete = isinstance(check, SearchCheck) and not check.reduce and outcome.exit_code == Exit.HOLDS
     actions = result.actions if is_complete and isinstance(result, CheckResult) else ()
     setting = describe_setting(model, claim.scope.limits, actions)
-    if claim.kind == "recoverable" or claim.scope.fairness:
+    if claim.kind in ("recoverable", "refines") or claim.scope.fairness:
         setting |= describe_implicit_loss(model)
     return replace(claim, scope=replace(claim.scope, setting=setting))
 
