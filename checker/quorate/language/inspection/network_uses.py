@@ -109,7 +109,7 @@ class _Source:
             case ast.UnaryOp(ast.Not()) | ast.Compare(ast.Call(), [ast.Eq()], [ast.Constant(0)]):
                 while isinstance(self.parents[node], ast.BoolOp):
                     node = self.parents[node]
-                is_root = self.owners[node] is definition_tree(prop.predicate)
+                is_root = self.owners[node].name == prop.predicate.__name__
                 return is_root and isinstance(self.parents[node], ast.Return)
         return False
 
@@ -120,7 +120,7 @@ class _Source:
                 return [parent]
             case ast.Call(function) if function is value:
                 return [parent]
-            case ast.Call(ast.Name(helper) | ast.Attribute(_, helper), arguments):
+            case ast.Call(ast.Name(helper) | ast.Attribute(_, helper), arguments) if isinstance(value, ast.expr):
                 position = arguments.index(value) - len(arguments)
                 trees = (tree for tree in self.paths if tree.name == helper and len(tree.args.args) >= len(arguments))
                 return [n for tree in trees for n in tree_nodes(tree) if _is_name(n, tree.args.args[position].arg)]
