@@ -203,16 +203,19 @@ class _BmcUnroller:
 
     def _check_depth(self, solver: Any, depth: int, *, is_last: bool) -> bool:
         """Check the state at `depth` and the steps from it. Return True if the search should stop."""
+        is_explored = self.queries.is_within_constraints(depth)
         for goal, prop in enumerate(self.goals):
             if prop.is_step_invariant or prop.name in self.progress.traces or goal in self.proved:
                 continue
             holds = self.queries.holds_at(goal, depth)
-            solution = self._solve(solver, holds if prop.kind == "reachable" else not_(holds))
+            solution = self._solve(solver, and_(is_explored, holds) if prop.kind == "reachable" else not_(holds))
             if solution is not None:
                 states = self.queries.decode_path(solution, depth)
                 self.progress.traces[prop.name] = replay_trace(self.model, prop, None, states)
             if self.progress.stop_reason or (solution is not None and prop.kind != "reachable"):
                 return True
+        # A state that a constraint drops has no steps.
+        self.queries.add(solver, is_explored)
         return not is_last and self._check_steps(solver, depth)
 
     def _check_steps(self, solver: Any, depth: int) -> bool:

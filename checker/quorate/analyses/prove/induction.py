@@ -80,8 +80,8 @@ class Prover:
 
     @functools.cached_property
     def initial_states(self) -> list[State]:
-        """The initial states that satisfy the constraints. Raises ParameterError above `MAX_INITIAL`."""
-        states = list(itertools.islice(constrained_initial_states(self.model), MAX_INITIAL + 1))
+        """The initial states, including those that a constraint drops. Raises ParameterError above `MAX_INITIAL`."""
+        states = list(itertools.islice(iter_initial_states(self.model), MAX_INITIAL + 1))
         if len(states) > MAX_INITIAL:
             raise ParameterError(
                 f"{type(self.model).__name__} has more than {MAX_INITIAL:,} initial states, too many to enumerate",

@@ -164,12 +164,16 @@ class FiniteSolver:
     def is_step_invariant(self, goal: int) -> bool:
         return self.encoding.properties[goal].is_step_invariant
 
+    def is_within_constraints(self, depth: int) -> BoolTerm:
+        return self.encoding.encode_constraints(self.state_at(depth).values)
+
     def transition(self, depth: int) -> BoolTerm:
-        """Return the transition relation from the state at `depth` to a well-typed state at `depth + 1`."""
+        """Return the transition relation from the state at `depth` to a well-typed state at `depth + 1`. Only the
+        former must satisfy the constraints."""
         successor = self.state_at(depth + 1)
         steps = (self.step_at(action, depth) for action in range(len(self.encoding.system.actions)))
         taken = or_(*(and_(step.enabled, self.encoding.equal(successor.values, step.after)) for step in steps))
-        return and_(successor.well_typed, taken)
+        return and_(self.is_within_constraints(depth), successor.well_typed, taken)
 
     def answer(self, query: Query) -> QueryAnswer:
         """Answer a query. An exception from z3 gives an "unknown" answer and is not propagated."""
@@ -236,9 +240,7 @@ class FiniteSolver:
         solver, last = self.new_solver(query), query.k - 1
         step = self.step_at(query.action, last)
         for depth in range(query.k):
-            self.add(
-                solver, self.state_at(depth).well_typed, self.encoding.encode_constraints(self.state_at(depth).values)
-            )
+            self.add(solver, self.state_at(depth).well_typed, self.is_within_constraints(depth))
         for depth in range(last):
             self.add(solver, self.transition(depth))
             for later in range(depth + 1, query.k):

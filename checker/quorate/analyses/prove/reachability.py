@@ -8,7 +8,9 @@ from functools import cached_property, partial
 
 from quorate.compiler.build import ModelBuild
 from quorate.data.property_kinds import ViolationKind
+from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.trace import Trace
+from quorate.data.verdict import Inconclusive
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
@@ -94,7 +96,7 @@ class ReachableSet:
     @cached_property
     def _full_exploration(self) -> Exploration:
         run: Exploration | None = vars(self).get("_first_violation_search")
-        if run is None or run.search.stats.violations:
+        if run is None or run.search.stats.violations or run.initial.violations:
             run = self._explore(self.properties, keep_going=True)
         # A violated step invariant aborts the search, so restart without that property.
         while violated := _violation_traces(run, "step_invariant"):
@@ -105,14 +107,15 @@ class ReachableSet:
     def _explore(self, properties: tuple[Property, ...], *, keep_going: bool) -> Exploration:
         run = Exploration(self.build, properties, SearchOptions(self.limits, self.interrupted, keep_going=keep_going))
         self._exit_stack.enter_context(run)
-        self.hit_limit |= run.run() is not None
+        self.hit_limit |= run.run() not in (None, Inconclusive(StoppedAtViolation()))
         return run
 
 
 def _violation_traces(run: Exploration, *kinds: ViolationKind) -> dict[str, Callable[[], Trace]]:
     """Map the name of each violated property of the given `kinds` (default: all invariants) to a trace factory."""
     replay = TraceReplayer(run.model, run.kernel, run.search, run.selected)
-    violations = [v for v in run.search.stats.violations if v.kind in (kinds or ("invariant", "step_invariant"))]
+    found = (*run.search.stats.violations, *run.initial.violations)
+    violations = [v for v in found if v.kind in (kinds or ("invariant", "step_invariant"))]
     return {
         run.selected[v.property].name: partial(replay.counterexample, v) for v in violations if v.property is not None
     }
