@@ -12,6 +12,7 @@ from typing import NoReturn
 
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
+from quorate.data.property_kinds import state_count
 from quorate.data.results import Audit
 from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.host.deadline import Deadline, DeadlineExceeded
@@ -106,14 +107,17 @@ class _InterpreterAuditor:
             unwitnessed = prop.kind == "reachable" and position not in self.search.stats.witnesses
             if unwitnessed and self._evaluate(prop, state_id, state):
                 self._raise_mismatch(f"{prop.name} is reached", state_id)
-            if prop.is_step_invariant:
-                for new in self._allowed_successors(state_id):
-                    if not self._evaluate(prop, state_id, state, new):
+            if prop.is_step_invariant or (prop.kind == "invariant" and self.model._meta.constraints()):
+                for new in self._successors(state_id):
+                    if not self._evaluate(prop, state_id, *(state, new)[-state_count(prop.kind) :]):
                         self._raise_mismatch(f"{prop.name} is violated by the step to this successor:\n{new}", state_id)
+
+    def _successors(self, state_id: int) -> list[State]:
+        return [step.state for step in self.all_steps(state_id) if step.state is not None]
 
     def _allowed_successors(self, state_id: int) -> list[State]:
         """Return the successors of a state that satisfy all constraints."""
-        successors = [step.state for step in self.completed_steps(state_id) if step.state is not None]
+        successors = self._successors(state_id)
         constraints = self.model._meta.constraints()
         return [state for state in successors if all(self._evaluate(prop, state_id, state) for prop in constraints)]
 

@@ -17,6 +17,7 @@ from quorate.data.reasons.vacuous import NeverReached
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Vacuous, Violated
+from quorate.execution.conditions import violated_constraint
 from quorate.host.deadline import Deadline
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
@@ -106,7 +107,10 @@ class ScenarioChecker:
         """Return True if the scenario can be completed from the last state of a trace."""
         model = self.scenario.model
         kernel = search_kernel(ModelBuild(model, self.cache_dir), (self.scenario.unfinished,))
-        last = kernel.codec.encode(model._interpreter.state_from_data(trace.steps[-1].state))
+        state = model._interpreter.state_from_data(trace.steps[-1].state)
+        if violated_constraint(model, state) is not None:
+            return False
+        last = kernel.codec.encode(state)
         options = SearchOptions(Limits(max_time=self._seconds_left()), self.options.interrupted, threads=1)
         with closing(BreadthFirstSearch(kernel, [last], [], options)) as search:
             run_until_stopped(limiting_steps(options.limits.max_time, options.interrupted)(search.run))

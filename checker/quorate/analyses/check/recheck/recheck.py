@@ -183,6 +183,8 @@ class _RecheckRun:
         total = 0
         transient = 0
         pruned = None
+        if (violation := self.comparison.claims.find_initial_violation(space)) is not None:
+            raise ViolationFound(violation)
         for total, state in enumerate(space.reachable(), 1):
             self.comparison.check(state)
             if self.warned:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import filterfalse
 from typing import Any, NamedTuple
 
 from quorate.analyses.check.recheck.budget import MeteredInterpreter, RecheckBudget
@@ -34,6 +35,8 @@ class Successors:
     by_action: list[tuple[str, State]] = field(default_factory=list)
     pruned: set[str | None] = field(default_factory=set)
     """The label of each unfair action that a bound prunes, and None for any other pruned step."""
+    dropped: list[State] = field(default_factory=list)
+    """The targets of the steps that a constraint prunes."""
     failure: Fault | None = None
 
 
@@ -65,6 +68,10 @@ class LazyStateSpace:
             raise
         except LoadError:
             raise NoInitialStates from None
+
+    def dropped_initial_states(self) -> Iterator[State]:
+        if self._constraints:
+            yield from filterfalse(self._is_within_constraints, self.interpreter.iter_initial_states())
 
     def holds(self, condition: Callable[..., Any], *states: State) -> bool:
         return condition_holds(condition, *map(self.interpreter.at, states))
@@ -116,6 +123,8 @@ class LazyStateSpace:
                 result.by_action.append((step.action, step.state))
             else:
                 result.pruned.add(step_label(self.model, step.action) if step.cut and not fairness else None)
+                if step.state is not None:
+                    result.dropped.append(step.state)
         return result
 
     def _fairness_of(self, step: Transition) -> Iterator[FairSteps]:

@@ -45,19 +45,39 @@ class SafetyClaims(NamedTuple):
     def find_violation(self, space: LazyStateSpace, state: State) -> PlainViolation | None:
         """Check a state and its steps."""
         for prop in self.properties:
-            targets = [target for target, _ in space.successors(state).steps] if prop.is_step_invariant else [None]
+            dropped = space.successors(state).dropped
+            targets: list[State | None] = (
+                [*space.targets(state), *dropped] if prop.is_step_invariant else [None, *dropped]
+            )
             for target in targets:
-                try:
-                    if not space.holds(prop, state, *([] if target is None else [target])):
-                        return PlainViolation(prop.kind, state, prop, target)
-                except ConditionError as error:
-                    return PlainViolation("fault", state, fault=error.fault)
+                if (violation := _check_property(space, prop, state, target)) is not None:
+                    return violation
         failure = space.successors(state).failure
         late_bound = space.model._meta.late_bound
         # In a transient state, the search need not try the steps that `late=` would prune.
         if failure is not None and self.has_no_failure and not (late_bound and late_bound.is_transient(state)):
             return PlainViolation("fault", state, fault=failure)
         return PlainViolation("deadlock", state) if self.has_no_deadlock and _is_deadlock(space, state) else None
+
+    def find_initial_violation(self, space: LazyStateSpace) -> PlainViolation | None:
+        """Check the initial states that a constraint drops."""
+        for state in space.dropped_initial_states():
+            for prop in self.properties:
+                if prop.kind == "invariant" and (violation := _check_property(space, prop, state, None)) is not None:
+                    space.parents[state] = None
+                    return violation
+        return None
+
+
+def _check_property(space: LazyStateSpace, prop: Property, state: State, target: State | None) -> PlainViolation | None:
+    """Evaluate a property at the end of a step to `target`, or else in `state`."""
+    states = [state] if target is None else [state, target]
+    try:
+        if not space.holds(prop, *states[-1 - prop.is_step_invariant :]):
+            return PlainViolation(prop.kind, state, prop, target)
+    except ConditionError as error:
+        return PlainViolation("fault", state, successor=None if prop.is_step_invariant else target, fault=error.fault)
+    return None
 
 
 def _is_deadlock(space: LazyStateSpace, state: State) -> bool:
