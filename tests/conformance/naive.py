@@ -342,6 +342,8 @@ class Search:
             found.initial += 1
             if self.kept(state):
                 self.add(state)
+            else:
+                self.look(state, is_dropped=True)
         starts = set(self.seen)
         while self.level and (found.levels or not found.steps):
             found.levels.append(len(self.level))
@@ -385,10 +387,11 @@ class Search:
         except Exception as error:  # noqa: BLE001 - `failure` re-raises non-model errors
             return failure(error)
 
-    def look(self, state):
-        """Check the state properties, except those already decided at an earlier level."""
-        level, known = len(self.found.levels), {**self.found.shortest, **self.found.failing}
-        for kind, telling in (("invariant", False), ("reachable", True)):
+    def look(self, state, *, is_dropped=False):
+        """Check the state properties, except those already decided at an earlier level. A dropped state belongs to the
+        next level, and reaches no goal."""
+        level, known = len(self.found.levels) + is_dropped, {**self.found.shortest, **self.found.failing}
+        for kind, telling in [("invariant", False)] + [("reachable", True)] * (not is_dropped):
             for name, (_, run) in self.machine.of(kind).items():
                 value = self.holds(run, state) if known.get(name, level) == level else None
                 if isinstance(value, str):
@@ -419,9 +422,11 @@ class Search:
             if new is not None:
                 self.found.generated[name] += 1
                 is_kept = self.kept(new)
+                self.look_at_step(state, new)
+                if not is_kept:
+                    self.look(new, is_dropped=True)
             if is_kept:
                 self.add(new)
-                self.look_at_step(state, new)
             if not is_kept or new != state:
                 steps.append((group, self.machine.key(new) if is_kept else None))
         self.found.terminal += is_terminal

@@ -19,8 +19,7 @@ from unittest.mock import patch
 
 from quorate.codegen.coverage import decode_coverage
 from quorate.codegen.kernel import build_kernel
-from quorate.codegen.kernel_abi import ExpansionStop, Job, stutter_words
-from quorate.codegen.step_invariants import StepResult
+from quorate.codegen.kernel_abi import ExpansionStop, Job, StepResult, stutter_words
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import LoadError
 from quorate.language.actions import StepDisabled, StepPruned
@@ -89,6 +88,9 @@ class Probe:
         noted = self._noted(state) if still else None
         job[Job.STUTTER] = ctypes.addressof(noted) if still else 0
         job[Job.CAPACITY], job[Job.END] = self.room, 1
+        # A violation in a dropped state would end the expansion early. `test_dropped_steps.py` covers those.
+        ignored = (ctypes.c_uint8 * len(self.system.properties))(*[1] * len(self.system.properties))
+        job[Job.IGNORED] = ctypes.addressof(ignored)
         returned = entry(ctypes.addressof(job))
         return job, cuts, dropped, returned
 
@@ -279,8 +281,6 @@ def native_step_findings(model, state):
         if step.state is None or found[step.action] is not None:
             continue
         steps[step.action] += 1
-        if dropped_by(model, step.state)[0]:
-            continue
         for prop in invariants:
             value = evaluated(prop, model.at(state), model.at(step.state))
             if value is not True:

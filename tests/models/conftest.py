@@ -161,12 +161,13 @@ def search(model, *, to_the_end=True):
                     space.cut += 1
                     continue
                 space.generated += 1
-                if not all(condition(model.at(step.state)) for condition in constraints):
-                    space.cut += 1
-                    continue
                 for prop in steps:
                     if not prop(model.at(old), model.at(step.state)):
                         space.violated.setdefault(prop.name, space.depth)
+                if not all(condition(model.at(step.state)) for condition in constraints):
+                    space.cut += 1
+                    space.look(model, [prop for prop in properties if prop.kind == "invariant"], step.state)
+                    continue
                 if step.state not in seen:
                     seen.add(step.state)
                     next_level.append(step.state)

@@ -1,6 +1,6 @@
 """A search of an earlier release resumes only if it missed no runtime error, and its symmetry reduction was sound.
 
-Regression: the resume key was unchanged, so `--resume` repeated the wrong *holds* of versions 1.1.0 and 1.3.0.
+Regression: the resume key was unchanged, so `--resume` repeated the wrong *holds* of versions 1.1.0, 1.3.0 and 1.6.0.
 """
 
 import json
@@ -20,6 +20,7 @@ pytestmark = pytest.mark.never_sampled
 
 STORED = Path(__file__).with_name("missed_errors")
 REDUCED = Path(__file__).with_name("false_symmetry")
+DROPPED = Path(__file__).with_name("dropped_steps")
 REFUSED = {
     "FailingAction": "failing step at depth 4",
     "FailingInvariant": "row_is_complete incorrectly at depth 4",
@@ -39,7 +40,7 @@ def unpack(name, folder, stored=STORED):
             path = Path(member.name)
             if path.parent.name == name:
                 (folder / path.name).write_bytes(archive.extractfile(member).read())
-    assert json.loads((folder / "search.json").read_text())["format"] == {STORED: 4, REDUCED: 5}[stored]
+    assert json.loads((folder / "search.json").read_text())["format"] == {STORED: 4, REDUCED: 5, DROPPED: 5}[stored]
     return find_model(f"{stored / 'models.py'}:{name}")()
 
 
@@ -142,3 +143,33 @@ def test_interrupted_revalidation_is_inconclusive_and_continues(tmp_path, monkey
     with pytest.raises(UsageError, match=REFUSED["FailingAction"]):
         quorate.check(model, store=tmp_path, resume=True)
     assert levels == [0, 1, 2, 2, 3]
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("name", ["HiddenState", "HiddenStep"])
+def test_search_that_dropped_a_violating_step_is_refused(name, tmp_path):
+    model = unpack(name, tmp_path, DROPPED)
+    for _ in range(2):
+        with pytest.raises(UsageError, match=r"before an upgrade.*step at depth 3"):
+            quorate.check(model, store=tmp_path, resume=True)
+
+
+@pytest.mark.slow
+def test_search_that_dropped_a_violating_initial_state_is_violated(tmp_path):
+    model = unpack("HiddenStart", tmp_path, DROPPED)
+    assert quorate.check(model, store=tmp_path, resume=True).trace.steps[-1].state == {"in_flight": 4}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_current_format", [False, True])
+def test_search_with_a_constraint_is_revalidated_once(is_current_format, tmp_path, monkeypatch):
+    model = unpack("Sender", tmp_path, DROPPED)
+    if is_current_format:
+        quorate.check(model, store=tmp_path, resume=True)
+        metadata = json.loads((tmp_path / "search.json").read_text())
+        (tmp_path / "search.json").write_text(json.dumps(metadata | {"corrections": []}))
+    levels = []
+    monkeypatch.setattr(revalidation, "revalidate_level", lambda search, level: levels.append(level))
+    for _ in range(2):
+        assert quorate.check(model, store=tmp_path, resume=True).states.distinct == 3
+    assert levels == [0, 1, 2]

@@ -131,7 +131,9 @@ class CoveringSpec:
         for state in self.members(stored):
             self.failed |= failures(self.model, state)
             for step in self.model._interpreter.transitions(state):
-                if not is_pruned(self.model, step):
+                if step.state is not None and is_pruned(self.model, step):
+                    self.failed |= failures(self.model, state, step) | failures(self.model, step.state)
+                elif not step.cut:
                     self.failed |= failures(self.model, state, step)
                     if not step.fault:
                         key, messages, tallies = self.split(step.state)

@@ -2,6 +2,8 @@
 
 A long condition on a single variable, such as the messages of a network, is outlined into a separate function. Each
 thread caches the values that satisfied it, in the job cells starting at `Job.CONSTRAINT_CACHE`.
+
+No search stores a successor that a constraint drops, so `check_dropped` evaluates the invariants in it right away.
 """
 
 from __future__ import annotations
@@ -13,18 +15,24 @@ from itertools import groupby
 
 from quorate.codegen.context import EmitContext, EmitFrame
 from quorate.codegen.guard_hoisting import conjuncts
-from quorate.codegen.kernel_abi import CONSTRAINT_CACHE_BITS, Job
+from quorate.codegen.kernel_abi import CONSTRAINT_CACHE_BITS, Job, StepResult
 from quorate.codegen.llvm.builder import begin_function
-from quorate.codegen.llvm.module import I1, I64, BasicBlock, Function, Value, i64
+from quorate.codegen.llvm.module import I1, I8, I64, POINTER, BasicBlock, Function, Module, Value, i64
+from quorate.codegen.llvm.words import differing_bits
 from quorate.codegen.packing import access
-from quorate.codegen.packing.layout import WORD, width
+from quorate.codegen.packing.footprint import bits_read
+from quorate.codegen.packing.layout import WORD, StateLayout, width
 from quorate.codegen.property_memo import MIN_MEMO_NODES, emit_table_hash
 from quorate.codegen.statements import new_context
+from quorate.codegen.units import load_site
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import read_set, walk_ir
 from quorate.compiler.speculation_safety import can_speculate
+from quorate.compiler.stubs import InterpretedCondition
 from quorate.host.digest import digest
 
+DROPPED_CHECK = "check_dropped"
+DROPPED_CHECK_PARAMETERS = dict.fromkeys(("job", "old", "new"), POINTER)
 _ID_BITS = 12
 """The number of high bits of a cache key that identify the function; the other bits hold the value."""
 
@@ -37,6 +45,34 @@ def if_constraint_violated(ctx: EmitContext, job: Value, constraint: ir.Property
             _emit_check(ctx, job, constraint, violated)
             ctx.b.branch(allowed)
         yield
+
+
+def emit_dropped_check(module: Module, system: ir.System, layout: StateLayout) -> Function:
+    """Add `check_dropped(job, old, new)`. It returns the `StepResult` of the first invariant that does not hold in the
+    state `new`, with that property's index in the upper 32 bits."""
+    b, (job, old, new) = begin_function(module, DROPPED_CHECK, I64, **DROPPED_CHECK_PARAMETERS)
+    b.function.attributes.append("noinline")
+    ignored = b.load_at(job, int(Job.IGNORED), POINTER)
+    has_ignored = b.icmp_unsigned("!=", b.ptrtoint(ignored, I64), i64(0))
+    for index, prop in enumerate(system.properties):
+        if prop.kind != "invariant" or isinstance(prop, InterpretedCondition):
+            continue
+
+        def emit_fault(site: int, index: int = index) -> None:
+            b.ret(b.add(load_site(b, site), i64(index << 32 | StepResult.FAULT)))
+
+        with b.region("checked") as checked:
+            # The search checks the old state, so only a change to the bits that the invariant reads can matter.
+            changed = differing_bits(b, new, old, bits_read(prop, system, layout))
+            b.branch_if(b.icmp_unsigned("==", changed, i64(0)), checked)
+            with b.if_(has_ignored):
+                b.branch_if(b.icmp_unsigned("!=", b.load_at(ignored, index, I8), Value(I8, "0")), checked)
+            ctx = new_context(b, system, layout, EmitFrame((new, new), prop.locals, emit_fault))
+            with b.if_(b.not_(ctx.emit(prop.condition)), likely=False):
+                b.ret(i64(index << 32 | StepResult.VIOLATED))
+    b.ret(i64(StepResult.HOLDS))
+    b.finish()
+    return b.function
 
 
 def _emit_check(ctx: EmitContext, job: Value, constraint: ir.PropertyIR, violated: BasicBlock) -> None:

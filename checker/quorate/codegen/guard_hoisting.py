@@ -14,12 +14,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from itertools import takewhile
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import inline_locals, locals_read, read_set, walk_ir, write_set
 from quorate.compiler.speculation_safety import can_speculate
-from quorate.language.types import BagType, IntType, NodeType, SetType, Type
+from quorate.language.types import NodeType, SetType, Type
 
 MIN_FILTER_DOMAIN = 4
 """The minimum number of values that an argument needs for domain filters to pay off."""
@@ -158,37 +157,6 @@ def restrict_to_action(constraint: ir.PropertyIR, action: ir.ActionIR) -> ir.Pro
     parts = tuple(part for part in conjuncts(constraint.condition) if read_set(part) & changed)
     kind = constraint.condition.type
     return replace(constraint, condition=ir.Lazy(kind, "and", parts) if parts else ir.Const(kind, True))
-
-
-def bag_limit_guard(constraint: ir.PropertyIR, action: ir.ActionIR) -> ir.Expr | None:
-    """Return a pre-state guard that is necessary for `constraint` to hold after `action`, or None. It is derived from a
-    size limit on a bag that the action always adds to. Such a limit drops most steps that send a message."""
-    for part in takewhile(can_speculate, conjuncts(restrict_to_action(constraint, action).condition)):
-        match part:
-            case ir.Operate(
-                _, _, (ir.Operate(kind, "len", (ir.Variable(BagType(), index) as bag,)), ir.Const() as limit)
-            ):
-                added = sum(_adds_to_variable(node, index) for node in _unconditional_statements(action.body))
-                changes = (n.target.variable for n in walk_ir(action.body) if isinstance(n, ir.Store | ir.Update))
-                if added and added == Counter(changes)[index] and index != action.receives:
-                    before = ir.Operate(kind, "len", (replace(bag, state=1),))
-                    after = ir.Operate(kind, "add", (before, ir.Const(IntType(added, added), added)))
-                    return replace(part, arguments=(after, limit))
-    return None
-
-
-def _adds_to_variable(statement: ir.Statement, variable: int) -> bool:
-    return isinstance(statement, ir.Update) and (statement.target.variable, statement.operator) == (variable, "add")
-
-
-def _unconditional_statements(body: tuple[ir.Statement, ...]) -> Iterator[ir.Statement]:
-    """Yield the statements of `body` that every step executes exactly once."""
-    for statement in body:
-        if isinstance(statement, ir.Block):
-            yield from _unconditional_statements(statement.body)
-        if any(isinstance(node, ir.Leave) for node in walk_ir(statement)):
-            return
-        yield statement
 
 
 def conjuncts(condition: ir.Expr) -> tuple[ir.Expr, ...]:

@@ -46,7 +46,8 @@ class Job(enum.IntEnum):
     OBSERVED_ARGUMENTS = 25  # for `conformance.matching_steps_codegen`: address of the observed arguments
     OBSERVED_STATE = 26  # likewise, address of the observed parts of the successor
     MESSAGES = 27  # for `quorate.search.liveness.edges_codegen`: address of the `message_tables`
-    RULED_OUT = 28  # one bit per strip state in which the action is ruled out, followed by a zero cell
+    IGNORED = 28  # 0, or the address of one byte per property: whether to skip it in states that a constraint drops
+    RULED_OUT = 29  # one bit per strip state in which the action is ruled out, followed by a zero cell
     CONSTRAINT_CACHE = RULED_OUT + STRIP_CELLS + 1  # start of the cache of `quorate.codegen.constraints`
     CELLS = CONSTRAINT_CACHE + (1 << CONSTRAINT_CACHE_BITS)
 
@@ -66,6 +67,19 @@ class ExpansionStop(enum.IntEnum):
     NONE = 0
     FAULT = 1  # runtime error at site DETAIL
     STEP_VIOLATION = 2  # a step violates property DETAIL; its successor is at index FILLED in the buffer
+    DROPPED_STATE = 3  # likewise, but a constraint drops the successor, and DETAIL is the result of `check_dropped`
+
+
+VIOLATING_STEPS = (ExpansionStop.STEP_VIOLATION, ExpansionStop.DROPPED_STATE)
+"""The stops that have a successor."""
+
+
+class StepResult(enum.IntEnum):
+    """The return value of a compiled step invariant. A runtime error is encoded as `FAULT` plus its site index."""
+
+    HOLDS = 0
+    VIOLATED = 1
+    FAULT = 2
 
 
 class TooManyPermutations(Exception):  # noqa: N818 - a resource limit, not an error

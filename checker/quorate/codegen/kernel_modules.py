@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 
 from quorate.codegen.block_expansion import emit_expand, update_orbit_size
+from quorate.codegen.constraints import DROPPED_CHECK, DROPPED_CHECK_PARAMETERS, emit_dropped_check
 from quorate.codegen.coverage import CoveragePlan, plan_coverage
 from quorate.codegen.entry_points import ActionEmitter, PropertyCheckEmitter
 from quorate.codegen.fan_out import max_fan_out
@@ -63,7 +64,7 @@ def kernel_units(system: ir.System, *, with_deliveries: bool) -> list[ModuleSour
     """Return units that together define the functions of `emit_kernel`."""
     step_count = sum(prop.is_step_invariant for prop in system.properties)
     first_word = sum(plan.words for plan in plan_coverage(system)[: len(system.actions)])
-    properties = replace(system, actions=(), constraints=())
+    properties = replace(system, actions=())
     return [
         *action_units(system, _emit_action_unit, _have_parts(system), step_count, _reserved_steps(system)),
         SystemSource(_emit_property_unit, properties, first_word, name="properties"),
@@ -87,7 +88,8 @@ def _emit_action_unit(
 ) -> None:
     layout = state_layout(part.variables)
     shared = Function(module, STEP_CHECK, I64, STEP_CHECK_PARAMETERS) if step_count else None
-    new_emitter = partial(ActionEmitter, steps=StepChecks(step_count, (), shared), reserved_steps=reserved)
+    dropped = Function(module, DROPPED_CHECK, I64, DROPPED_CHECK_PARAMETERS) if part.constraints else None
+    new_emitter = partial(ActionEmitter, steps=StepChecks(step_count, (), shared, dropped), reserved_steps=reserved)
     for action, place, plan in placed_actions(part, places):
         new_emitter(module, part, layout, action, place.index, plan, has_parts=place.details).emit_function()
 
@@ -116,7 +118,8 @@ def _emit_step_checks(module: Module, system: ir.System, *, is_shared: bool) -> 
     invariants = emit_step_invariants(module, system, layout)
     emit_stutter_check(module, system, layout, invariants)
     shared = emit_step_check(module, system, layout, invariants) if is_shared else None
-    return StepChecks(len(invariants), invariants, shared)
+    dropped = emit_dropped_check(module, system, layout) if system.constraints else None
+    return StepChecks(len(invariants), invariants, shared, dropped)
 
 
 def _emit_state_properties(module: Module, system: ir.System, plans: Sequence[CoveragePlan]) -> None:

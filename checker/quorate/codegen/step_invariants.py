@@ -13,14 +13,13 @@ and `step_K` is called only for the other pairs. `step_K` itself fills that tabl
 
 from __future__ import annotations
 
-import enum
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from functools import partial
 
 from quorate.codegen.context import EmitFrame
-from quorate.codegen.kernel_abi import Job
+from quorate.codegen.kernel_abi import Job, StepResult
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I1, I8, I64, POINTER, VOID, Function, Module, Value, bool_constant, i64
 from quorate.codegen.llvm.words import differing_bits
@@ -42,14 +41,6 @@ MAX_PRECOMPUTED = 7
 """The number of precomputed quantifiers that fit in a byte next to the stutter flag."""
 
 
-class StepResult(enum.IntEnum):
-    """The return value of a compiled step invariant. A runtime error is encoded as `FAULT` plus its site index."""
-
-    HOLDS = 0
-    VIOLATED = 1
-    FAULT = 2
-
-
 @dataclass(frozen=True)
 class EmittedStepInvariant:
     """The generated function of a step invariant, and the data that lets callers skip it: the new-state bits that it
@@ -65,11 +56,12 @@ class EmittedStepInvariant:
 @dataclass(frozen=True)
 class StepChecks:
     """How an action checks the `count` step invariants: it calls the function `shared`, or else tests each of the
-    `invariants` itself."""
+    `invariants` itself. The function `dropped` checks the state invariants in a successor that a constraint drops."""
 
     count: int
     invariants: tuple[EmittedStepInvariant, ...]
     shared: Function | None
+    dropped: Function | None = None
 
 
 NO_STEP_CHECKS = StepChecks(0, (), None)

@@ -69,8 +69,9 @@ def adapt_foreign_trace(model: Model, recorded: Trace) -> Trace:
     return replace(recorded, steps=tuple(steps))
 
 
-def initial_executions(model: Model, first: StepData) -> list[Execution]:
-    """Start an execution at each initial state that matches the recorded one. If none matches, use them all."""
+def initial_executions(model: Model, first: StepData, *, dropped: bool = False) -> list[Execution]:
+    """Start an execution at each initial state that matches the recorded one. If none matches, use them all. With
+    `dropped`, consider the states that a constraint drops instead of the others."""
     try:
         recorded = model._interpreter.state_from_data(first.state)
     except UsageError:
@@ -78,7 +79,7 @@ def initial_executions(model: Model, first: StepData) -> list[Execution]:
         recorded = None
     initial = []
     for step in model._interpreter.initial_transitions():
-        if step.state is not None and violated_constraint(model, step.state) is None:
+        if step.state is not None and (violated_constraint(model, step.state) is not None) == dropped:
             if step.state == recorded:
                 return [Execution(recorded)]
             initial.append(step.state)
@@ -86,15 +87,18 @@ def initial_executions(model: Model, first: StepData) -> list[Execution]:
     return list(map(Execution, list(dict.fromkeys(agreeing or initial))[:MAX_RUNS]))
 
 
-def advance_executions(model: Model, runs: Sequence[Execution], recorded: StepData) -> list[Execution]:
+def advance_executions(
+    model: Model, runs: Sequence[Execution], recorded: StepData, *, dropped: bool = False
+) -> list[Execution]:
     """Extend executions by a recorded step. If any results match the recorded state, keep only those.
 
-    If no action was recorded, any step that reaches the recorded state matches.
+    If no action was recorded, any step that reaches the recorded state matches. `dropped` is as in
+    `initial_executions`.
     """
 
     def accepts_successor(state: State) -> bool:
         matches = recorded.action is not None or states_agree(recorded.state, state.to_data())
-        return matches and violated_constraint(model, state) is None
+        return matches and (violated_constraint(model, state) is not None) == dropped
 
     arguments = {} if recorded.action is None else recorded.arguments
     pattern = StepPattern(recorded.action, partial(arguments_agree, arguments), accepts_successor)

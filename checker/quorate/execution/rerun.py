@@ -147,12 +147,24 @@ class _Rerunner:
 
     def replay(self) -> RerunOutcome:
         watched = self._watched_invariants()
+        has_constraints = bool(self.model._meta.constraints())
+        if has_constraints and self.recorded.kind != "induction":
+            dropped = initial_executions(self.model, self.recorded.steps[0], dropped=True)
+            if (violation := self._find_dropped_violation(watched, dropped)) is not None:
+                return violation
         runs = self._initial_executions()
         if (violation := self._find_violation(watched, runs)) is not None:
             return violation
         for number, step in enumerate(self.recorded.steps[1:], start=1):
             self._require_action(step.action)
             extended = self._advance_executions(runs, step)
+            if has_constraints:
+                dropped = advance_executions(self.model, runs, step, dropped=True)
+                if (violation := self._find_dropped_violation(watched, dropped)) is not None:
+                    return violation
+                # A proof assumes the constraints only before the last step.
+                if self.recorded.kind == "induction" and number + 1 == len(self.recorded.steps):
+                    extended += dropped
             if not extended:
                 return self._diagnose_step(runs, step, number)
             runs = extended
@@ -233,7 +245,7 @@ class _Rerunner:
         reason = NoSuchMessage() if receives or is_loss else ArgumentsUnavailable()
         return Blocked(self.trace(runs[0], "run", None), number, step.action, step.arguments, reason)
 
-    def _find_violation(self, watched: Sequence[Property], runs: Sequence[Execution]) -> Still | None:
+    def _find_violation(self, watched: Sequence[Property], runs: Sequence[Execution]) -> RerunOutcome | None:
         """Return the outcome for the first execution whose last state or step violates a watched invariant."""
         for run in runs:
             for prop in watched:
@@ -242,6 +254,19 @@ class _Rerunner:
                 if len(views) == count and not self._holds(run, prop, *views):
                     return Still(self.trace(run, prop.kind, prop.name, reason=explain_property(prop, *views)))
         return None
+
+    def _find_dropped_violation(self, watched: Sequence[Property], runs: Sequence[Execution]) -> RerunOutcome | None:
+        """Return the outcome if the recorded failure occurs where a constraint ends one of these executions."""
+        fault = self.recorded.fault
+        failing = None if fault is None else self.properties.get(fault.action)
+        for run in runs:
+            view = self.model._interpreter.at(run.last_state)
+            if failing is not None and failing.kind == "invariant":
+                # This raises if the invariant still has no value.
+                self._holds(run, failing, view)
+            if self.recorded.kind == "deadlock" and explain_lock_cycle(view):
+                return self._check_deadlock(run)
+        return self._find_violation(watched, runs)
 
     def _holds(self, run: Execution, condition: Callable[..., bool], *views: Any) -> bool:
         """Evaluate a condition. A runtime error ends the replay with `run` as its trace."""

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import ctypes
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Collection, Generator, Sequence
 from functools import reduce
 from itertools import accumulate, islice
 from operator import add, or_
 from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 from quorate.codegen.kernel import Kernel
-from quorate.codegen.kernel_abi import ExpansionStop, Job, stutter_words
+from quorate.codegen.kernel_abi import VIOLATING_STEPS, ExpansionStop, Job, stutter_words
 from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.host.memory import zeroed_array
 from quorate.search.recent_state_cache import RecentStateCache
@@ -194,6 +194,12 @@ class ExpanderThread:
     def memory_bytes(self) -> int:
         return sum(batch.memory_bytes for batch in self.batches)
 
+    def ignore_in_dropped_states(self, properties: Collection[int]) -> None:
+        """Stop checking these invariants in the successors that a constraint drops."""
+        count = len(self.kernel.system.properties)
+        self._ignored = (ctypes.c_uint8 * count)(*(index in properties for index in range(count)))
+        self.job[Job.IGNORED] = ctypes.addressof(self._ignored)
+
     def entry_point(self) -> Callable[[int], int]:
         return self.kernel.expand_all if self.canonicalizer is None else self.kernel.expand_canonical
 
@@ -242,7 +248,7 @@ class ExpanderThread:
         """Copy the compiled code's results into `batch`. `has_more` is True if the block of states is unfinished."""
         job = self.job
         filled, batch.finding = int(job[Job.FILLED]), ExpansionStop(job[Job.STOP_REASON])
-        if batch.finding == ExpansionStop.STEP_VIOLATION:
+        if batch.finding in VIOLATING_STEPS:
             # The kernel leaves the target of the violating step just after the last successor.
             batch.successor = tuple(batch.buffer[filled * batch.words : (filled + 1) * batch.words])
         batch.resident_slots = max(batch.resident_slots, filled)

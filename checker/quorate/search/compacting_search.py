@@ -139,9 +139,7 @@ class CompactingSearch(BreadthFirstSearch):
         properties = tuple(system.properties[index] for index in self.open_properties)
         self._new_states = _Window(compact, Footprint(bits_read(properties, system, self.kernel.layout)))
         # The threads may have run ahead into this level. The new ones start it again, from the consumed counters.
-        counters = self.expander.total_counters()
-        self.expander = self._new_expander()
-        self.expander.restore_counters(counters)
+        self._replace_expander(self.expander.total_counters())
 
     def _has_memory_for_copy(self, width: int) -> bool:
         limit = self.limits.max_memory

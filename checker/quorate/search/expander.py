@@ -7,11 +7,11 @@ sees the same batches, order and counts with any number of threads.
 from __future__ import annotations
 
 import ctypes
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from typing import TYPE_CHECKING
 
 from quorate.codegen.kernel import Kernel
-from quorate.codegen.kernel_abi import ExpansionStop, Job
+from quorate.codegen.kernel_abi import VIOLATING_STEPS, Job
 from quorate.data.errors import UsageError
 from quorate.search.batches import Batches, ExpanderThread, StateSource, SuccessorBatch, combine_counters
 
@@ -59,6 +59,7 @@ class Expander:
         self.workers: list[ExpanderThread] = []
         self.parallel: ParallelExpander | None = None
         self.replayer: ExpanderThread | None = None
+        self.ignored: Collection[int] = ()
 
     @property
     def scratch_batch(self) -> SuccessorBatch:
@@ -80,11 +81,17 @@ class Expander:
             array[:] = values
         self.main.consumed_counters = self.main.counters.snapshot()
 
+    def ignore_in_dropped_states(self, properties: Collection[int]) -> None:
+        """Skip these invariants in the successors that a constraint drops. Call this before the first level."""
+        self.ignored = properties
+        self.main.ignore_in_dropped_states(properties)
+
     def successors(self, state: tuple[int, ...]) -> Iterator[tuple[int, tuple[int, ...]]]:
         """Yield (action index, successor) for the non-stuttering steps from any state, without counting them. The last
-        one may violate a step invariant."""
+        one may violate a property, and then a constraint too."""
         if self.replayer is None:
             self.replayer = ExpanderThread(self.kernel, self.main.store, 1, None)
+            self.replayer.ignore_in_dropped_states(self.ignored)
         replayer = self.replayer
         replayer.clear_duplicate_filters()
         words = (ctypes.c_uint64 * len(state))(*state)
@@ -92,7 +99,7 @@ class Expander:
         for batch in replayer.expand(0, 1):
             for i in range(batch.count):
                 yield int(batch.origins[i]) >> 32, tuple(batch.buffer[i * batch.words : (i + 1) * batch.words])
-            if batch.finding == ExpansionStop.STEP_VIOLATION:
+            if batch.finding in VIOLATING_STEPS:
                 yield batch.action, batch.successor
 
     def action_between(self, old: tuple[int, ...], new: tuple[int, ...]) -> int | None:
@@ -109,6 +116,7 @@ class Expander:
             count = BATCHES_PER_THREAD if self.threads > 1 else 1
             for _ in range(self.threads):
                 self.workers.append(self.thread_type(self.kernel, self.store, count, self.canonicalizer, self.capacity))
+                self.workers[-1].ignore_in_dropped_states(self.ignored)
             self.parallel = ParallelExpander(self.workers, first, self.main.block_size)
         if self.parallel is not None:
             yield from self.parallel.expand_level(end, lambda: self.store.count)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from quorate.data.errors import UsageError
@@ -33,7 +34,8 @@ class InterpretedGraph:
     """A state graph whose states are numbered in order of discovery, with annotations keyed by state ID.
 
     `hidden` counts, per state and action, the steps that leave the requested part of the graph. `cut` counts the steps
-    that a bound or a constraint prunes. `faults` lists the runtime errors of each state's steps and invariants.
+    that a bound or a constraint prunes. `faults` lists the runtime errors of each state's steps and invariants. A state
+    that a constraint drops is present, without its steps, only if it shows a violation or is part of a given path.
     """
 
     states: list[State] = field(default_factory=list)
@@ -67,7 +69,8 @@ class InterpretedSearch:
     def explore_all(self) -> InterpretedGraph:
         """Return the graph of all reachable states. Raises UsageError beyond `max_states`, LoadError if a constraint
         fails in an initial state, and KeyboardInterrupt."""
-        self._add_states(filter(self._passes_constraints, iter_initial_states(self.model)))
+        starts = iter_initial_states(self.model)
+        self._add_states(state for state in starts if self._passes_constraints(state) or self._shows_failure(state))
         self.graph.initial = set(range(len(self.graph.states)))
         expanded = 0
         while expanded < len(self.graph.states):
@@ -109,6 +112,18 @@ class InterpretedSearch:
     def _passes_constraints(self, state: State) -> bool:
         return violated_constraint(self.model, state) is None
 
+    def _shows_failure(self, state: State, before: State | None = None) -> bool:
+        """Return True if an invariant is false or fails in a state, or a step invariant on the step from `before`."""
+        at = self.model._interpreter.at
+        try:
+            if not all(condition_holds(prop, at(state)) for prop in self.invariants):
+                return True
+            return before is not None and not all(
+                condition_holds(p, at(before), at(state)) for p in self.step_invariants
+            )
+        except ConditionError:
+            return True
+
     def _find_violated(self, props: list[Property], state_id: int, step: Transition | None = None) -> tuple[str, ...]:
         """Return the names of the properties that are false in a state, or for a step from it. Record their errors."""
         views = [self.model._interpreter.at(self.graph.states[state_id])]
@@ -136,6 +151,9 @@ class InterpretedSearch:
         if self.interrupted():
             raise KeyboardInterrupt
         graph, state = self.graph, self.graph.states[state_id]
+        with suppress(ConditionError):
+            if not self._passes_constraints(state):
+                return
         # Cached because callers retry with a smaller radius when a neighborhood is too large.
         if state not in self._steps_cache:
             self._steps_cache[state] = tuple(self.model._interpreter.transitions(state))
@@ -147,10 +165,14 @@ class InterpretedSearch:
                 continue
             if isinstance(outcome, StepFaulted):
                 graph.faults.append((state_id, outcome.fault))
-            elif isinstance(outcome, StepCutOff):
+                continue
+            if isinstance(outcome, StepCutOff):
                 graph.cut[state_id] = graph.cut.get(state_id, 0) + 1
-            elif discover or outcome.target in graph.ids:
-                target = self._add_state(outcome.target)
+                if step.state is None or not (step.state in graph.ids or self._shows_failure(step.state, state)):
+                    continue
+            assert step.state is not None
+            if discover or step.state in graph.ids:
+                target = self._add_state(step.state)
                 violated = self._find_violated(self.step_invariants, state_id, step)
                 graph.edges.append(InterpretedEdge(state_id, target, step, violated))
             else:

@@ -8,13 +8,12 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from itertools import pairwise
 from typing import assert_never
 
 from quorate.codegen.kernel import Kernel
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
-from quorate.data.property_kinds import TraceKind
+from quorate.data.property_kinds import TraceKind, state_count
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault, violated_constraint
 from quorate.execution.explanation.explain_property import explain_property
@@ -29,7 +28,7 @@ from quorate.language.properties.base import Property
 from quorate.language.state import State, Transition
 from quorate.language.transform.generated_steps import NO_LOCK_CYCLE
 from quorate.search.engine import SearchEngine
-from quorate.search.results import Violation
+from quorate.search.results import NO_STATE, Violation
 
 
 def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Property] = ()) -> Fault | None:
@@ -48,9 +47,9 @@ def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Pr
         if step.state is None:
             continue
         try:
-            if violated_constraint(model, step.state) is None:
-                for prop in step_invariants:
-                    condition_holds(prop, model._interpreter.at(old), model._interpreter.at(step.state))
+            violated_constraint(model, step.state)
+            for prop in step_invariants:
+                condition_holds(prop, model._interpreter.at(old), model._interpreter.at(step.state))
         except ConditionError as error:
             return error.fault
     return None
@@ -96,7 +95,14 @@ class TraceReplayer:
 
     def counterexample(self, violation: Violation) -> Trace:
         """Return the trace that leads to a violation. Raises InternalError if CPython cannot reproduce it."""
-        path = self.path_to(violation.state)
+        path = [] if violation.state == NO_STATE else self.path_to(violation.state)
+        if violation.successor is not None:
+            exact = self.search.exact
+            is_permuted = exact is not None and exact.canonicalizer is not None
+            is_reduced = bool(path) and (is_permuted or path[-1]._has_versions)
+            path.append(
+                self._violating_successor(violation, path[-1]) if is_reduced else self.decode(violation.successor)
+            )
         match violation.kind:
             case "invariant" | "step_invariant":
                 return self._invariant_trace(violation, path)
@@ -113,14 +119,7 @@ class TraceReplayer:
 
     def _invariant_trace(self, violation: Violation, path: list[State]) -> Trace:
         prop = self._property_of(violation)
-        views = [self.model._interpreter.at(path[-1])]
-        if violation.is_step_invariant:
-            assert violation.successor is not None
-            exact = self.search.exact
-            is_permuted = exact is not None and exact.canonicalizer is not None
-            is_reduced = is_permuted or path[-1]._has_versions
-            path.append(self._violating_successor(prop, path[-1]) if is_reduced else self.decode(violation.successor))
-            views.append(self.model._interpreter.at(path[-1]))
+        views = [self.model._interpreter.at(state) for state in path[-state_count(prop.kind) :]]
         if self._holds(prop, *views):
             raise self.mismatch(f"{prop.name} is violated in the kernel, but holds in Python")
         if prop is NO_LOCK_CYCLE:
@@ -128,24 +127,25 @@ class TraceReplayer:
             return trace
         return self.build_trace(violation.kind, prop.name, path, reason=explain_property(prop, *views))
 
-    def _violating_successor(self, prop: Property, old: State) -> State:
-        """Return a successor of `old` whose step violates a step invariant. The search saw such a step only from an
-        equivalent state, with permuted nodes or renumbered versions."""
+    def _violating_successor(self, violation: Violation, old: State) -> State:
+        """Return a successor of `old` that shows a violation. The search saw such a step only from an equivalent state,
+        with permuted nodes or renumbered versions."""
+        prop = self._property_of(violation)
         for step in self.model._interpreter.transitions(old):
-            new = step.state
-            if new is None:
+            if step.state is None:
                 continue
+            views = map(self.model._interpreter.at, (old, step.state)[-state_count(prop.kind) :])
             # Another step from this state may fail, since Python need not take the steps in the kernel's order.
-            with suppress(ConditionError):
-                is_pruned = violated_constraint(self.model, new) is not None
-                if not is_pruned and not condition_holds(
-                    prop, self.model._interpreter.at(old), self.model._interpreter.at(new)
-                ):
-                    return new
+            try:
+                if not condition_holds(prop, *views) and violation.kind != "fault":
+                    return step.state
+            except ConditionError:
+                if violation.kind == "fault":
+                    return step.state
         raise self.mismatch(f"a step violates {prop.name} in the kernel, but no step from that state does in Python")
 
     def _fault_trace(self, violation: Violation, path: list[State]) -> Trace:
-        if violation.action is None:
+        if violation.property is not None or violation.action is None:
             prop = self._property_of(violation)
             name = prop.name
             fault = find_condition_fault(prop, self.model._interpreter.at(path[-1]))
@@ -206,7 +206,8 @@ class TraceReplayer:
     def replay_path(self, path: list[State]) -> Execution:
         """Return the execution through the states of `path`, matching each step to a transition in CPython."""
         # Use the search's initial states, since there may be too many to enumerate again.
-        if self.kernel.codec.encode(path[0]) not in self.search.initial:
+        is_dropped = len(path) == 1 and violated_constraint(self.model, path[0]) is not None
+        if not is_dropped and self.kernel.codec.encode(path[0]) not in self.search.initial:
             raise self.mismatch("the trace does not start in an initial state")
         return Execution(path[0], [self._replay_step(old, new) for old, new in pairwise(path)])
 

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
+from quorate.codegen.kernel_abi import ExpansionStop, StepResult
 from quorate.data.property_kinds import KindPredicates, ViolationKind
+
+NO_STATE = -1
 
 
 @dataclass(frozen=True)
@@ -12,7 +15,8 @@ class Violation(KindPredicates):
     """A failure found by the search, with the ID of its state and the index of the property involved, if any.
 
     `action` is the index of the failing action, `successor` the packed target of a violating step, and `site` the site
-    of a runtime error.
+    of a runtime error. A state that a constraint drops has no ID. If an invariant is false or fails in one, it is the
+    `successor`, and `state` is its predecessor, or `NO_STATE` for an initial state.
     """
 
     kind: ViolationKind
@@ -24,6 +28,18 @@ class Violation(KindPredicates):
 
     def with_state(self, state: int) -> Violation:
         return replace(self, state=state)
+
+
+def stop_violation(stop: ExpansionStop, detail: int, state: int, action: int, successor: tuple[int, ...]) -> Violation:
+    """Return the runtime error or violation at which a kernel stopped. `detail` is `Job.DETAIL`."""
+    if stop == ExpansionStop.FAULT:
+        return Violation("fault", state, action=action, site=detail)
+    if stop == ExpansionStop.STEP_VIOLATION:
+        return Violation("step_invariant", state, detail, action, successor)
+    index, result = divmod(detail, 1 << 32)
+    if result == StepResult.VIOLATED:
+        return Violation("invariant", state, index, action, successor)
+    return Violation("fault", state, index, action, successor, site=result - StepResult.FAULT)
 
 
 @dataclass

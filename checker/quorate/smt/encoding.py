@@ -80,7 +80,7 @@ class ModelEncoding:
         return and_(value, *(not_(fails) for _, fails in faults))
 
     def encode_constraints(self, state: list[Value]) -> BoolTerm:
-        """Return the condition that a state satisfies the model's constraints, as every explored state does."""
+        """Return the condition that a state satisfies the model's constraints, so that steps may start in it."""
         encoded = (evaluate_property(self.system, prop, [state, state]) for prop in self.system.constraints)
         return and_(*(and_(holds, *(not_(fails) for _, fails in faults)) for holds, faults in encoded))
 

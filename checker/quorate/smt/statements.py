@@ -13,7 +13,7 @@ from quorate.compiler import ir
 from quorate.language.types import BagType, MapType, SeqType, SetType, UnionType
 from quorate.smt import collections as coll
 from quorate.smt.expressions import SymbolicEvaluator
-from quorate.smt.terms import BoolTerm, and_, int_eq, not_, or_
+from quorate.smt.terms import BoolTerm, and_, implies, int_eq, not_, or_
 from quorate.smt.type_encodings import SymbolFactory, encoder_for, inject_into_union
 from quorate.smt.values import BoundedSequence, CannotEncode, Value, merge
 
@@ -22,8 +22,8 @@ from quorate.smt.values import BoundedSequence, CannotEncode, Value, merge
 class SymbolicStep:
     """The encoding of one action, over the pre-state and the action's symbolic arguments (`choices`).
 
-    `after` is the successor state when `enabled` holds. `pruned` is the condition that a `within` bound blocks the
-    step, and `faults` has a (site, condition) pair for each possible runtime error.
+    `after` is the successor state when `enabled` holds, even if a constraint drops it. `pruned` is the condition that a
+    `within` bound blocks the step, and `faults` has a (site, condition) pair for each possible runtime error.
     """
 
     action: ir.ActionIR
@@ -209,15 +209,18 @@ def encode_action(
             in_domain.append(_is_in_domain(executor, choice, value))
     executor.exec_block(action.body)
     allowed: BoolTerm = True
+    has_value: BoolTerm = True
     for constraint in system.constraints:
-        # A fault in a constraint is a fault of the step; a false constraint disables the step.
+        # A fault in a constraint is a fault of the step; a false constraint only ends the execution.
         holds, faults = evaluate_property(system, constraint, [executor.states[0]])
         executor.faults += [(site, and_(executor.running, allowed, fails)) for site, fails in faults]
-        allowed = and_(allowed, holds, *(not_(fails) for _, fails in faults))
+        is_defined = and_(*(not_(fails) for _, fails in faults))
+        has_value = and_(has_value, implies(allowed, is_defined))
+        allowed = and_(allowed, holds, is_defined)
     guard = and_(*in_domain, *symbols.constraints)
     return SymbolicStep(
         action,
-        and_(guard, executor.running, allowed),
+        and_(guard, executor.running, has_value),
         executor.states[0],
         [(site, and_(guard, condition)) for site, condition in executor.faults],
         and_(guard, executor.pruned),

@@ -34,6 +34,8 @@ class Correction:
     affects: Callable[[Model], bool]
     forces_restart: bool
     """True if an older search must not resume. If False, it resumes unless its resume key differs."""
+    needs_revalidation: bool = False
+    """True if an older search resumes only after its states and their steps have been checked again."""
 
 
 def _has_transactions(model: Model) -> bool:
@@ -98,6 +100,10 @@ def _has_merged_node_types(model: Model) -> bool:
     return not all(getattr(model._resolver.type(declared), "is_stored_unnamed", True) for declared in unnamed)
 
 
+def _has_constraint(model: Model) -> bool:
+    return bool(model._meta.constraints())
+
+
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
@@ -106,6 +112,14 @@ CORRECTIONS = (
     Correction("init-sets", "1.1.0", "the sets that @init lists", _init_lists_bounded_sets, forces_restart=True),
     Correction("fifo-duplicates", "1.3.0", "duplicates in FIFO networks", _duplicates_in_order, forces_restart=True),
     Correction("node-types", "1.3.0", "node types of equal size", _has_merged_node_types, forces_restart=True),
+    Correction(
+        "dropped-steps",
+        "1.6.0",
+        "the checks of steps that @constraint drops",
+        _has_constraint,
+        forces_restart=False,
+        needs_revalidation=True,
+    ),
 )
 
 

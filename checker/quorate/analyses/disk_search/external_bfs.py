@@ -71,7 +71,7 @@ class ExternalBFS(StoredLevels):
     def run(self) -> None:
         """Start or resume the search. It ends and raises like `BreadthFirstSearch.run`, and may also raise OSError, or
         UsageError if an earlier release stored a wrong result."""
-        if self.folder.has_old_format:
+        if self.folder.needs_revalidation:
             self._revalidate(self.folder.revalidate_from)
         try:
             while not self.checkpoint.is_over:
@@ -145,12 +145,19 @@ class ExternalBFS(StoredLevels):
         self._optimize_if_long()
         deadlock = self.config.deadlock and not any(finding.what.kind == "deadlock" for _, finding in last.violations)
         config = replace(self.config, deadlock=deadlock)
-        calls = [(expand_blocks, config, *blocks) for blocks in split_level(last.levels[-1])]
+        calls = [(expand_blocks, config, *blocks, last.watched) for blocks in split_level(last.levels[-1])]
         results: list[ExpandTaskResult] = self.runner.run_all(calls, self._on_expanded)
         findings = sorted((f for result in results for f in result.findings), key=lambda f: f.state)[:1]
         violations = [*last.violations, *((len(last.levels) - 1, f) for f in findings)]
+        if findings and self.keep_going and findings[0].what.property in last.watched:
+            # An invariant fails in a dropped state. Repeat the level without it.
+            watched = [number for number in last.watched if number != findings[0].what.property]
+            return replace(last, violations=violations, watched=watched)
         if findings and (findings[0].what.kind != "deadlock" or not self.keep_going):
             return replace(last, violations=violations, is_over=True)
+        if any(finding.what.kind != "deadlock" for result in results for finding in result.findings):
+            # A failing step has cut a task short. Repeat the level, which no longer looks for a deadlock.
+            return replace(last, violations=violations)
         last = replace(
             last,
             violations=violations,

@@ -52,6 +52,7 @@ class StoredLevels(ExactSearch):
         self.first = first
         self.folder, self.runner, self.config, self.symmetry_finder = folder, runner, config, symmetry_finder
         self.expander = Expander(kernel, ArrayStateSource(get_engine(config)), [], 1)
+        self.expander.ignore_in_dropped_states(range(len(kernel.check)))
         self.checkpoint = folder.load_checkpoint() or self.empty_checkpoint()
         if not self.checkpoint.has_symmetry:
             self.disable_symmetry()

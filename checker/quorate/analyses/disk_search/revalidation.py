@@ -2,7 +2,8 @@
 
 Releases up to 1.3.0 accepted some asymmetric code as symmetric, so an older search proves its symmetry again.
 Releases before 1.2.0 also missed some runtime errors. Only the stored states show whether such an error occurs: most
-transactions contain a statement that could raise one.
+transactions contain a statement that could raise one. Releases up to 1.6.0 checked no property on a step that a
+constraint drops.
 """
 
 from __future__ import annotations
@@ -55,8 +56,8 @@ def revalidate_level(search: StoredLevels, level: int) -> None:
     is_frontier = level == len(checkpoint.levels) - 1 and checkpoint.expanded < search.state_count
     if is_frontier:
         return
-    if any(search.runner.run_all([(_has_failing_step, search.config, *block) for block in blocks])):
-        raise _refusal(search, f"the earlier release missed a failing step at depth {level + 1}")
+    if any(search.runner.run_all([(_has_failing_step, search.config, *block, checkpoint.watched) for block in blocks])):
+        raise _refusal(search, f"the earlier release missed a violating or failing step at depth {level + 1}")
 
 
 def _recorded_decisions(search: StoredLevels) -> dict[int, tuple[int, ViolationKind]]:
@@ -85,10 +86,11 @@ def _check_blocks(
     return findings
 
 
-def _has_failing_step(config: TaskConfig, segment: StateSegment, begin: int, end: int) -> bool:
-    """Return True if a step from a state in the given blocks fails or violates a step invariant."""
+def _has_failing_step(config: TaskConfig, segment: StateSegment, begin: int, end: int, watched: list[int]) -> bool:
+    """Return True if a step from a state in the given blocks fails, violates a step invariant, or leads to a dropped
+    state that violates a `watched` invariant."""
     engine = get_engine(config)
-    expander = ArrayExpander(engine)
+    expander = ArrayExpander(engine, watched)
     with StateFileReader(config.folder / segment.name, engine.arrays) as file:
         for number in range(begin, end):
             batches = expander.successor_batches(file.read_block(number, segment.blocks), reset_filter=False)

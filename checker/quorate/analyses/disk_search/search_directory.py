@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, Self, TypeAlias
 
-from quorate.analyses.compatibility.corrections import CORRECTIONS
+from quorate.analyses.compatibility.corrections import CORRECTIONS, missing_corrections
 from quorate.analyses.disk_search.checkpoint import Checkpoint, CheckpointCodec
 from quorate.analyses.disk_search.key_mismatch import describe_mismatch
 from quorate.analyses.disk_search.lock import LOCK_FILE, DirectoryLock
@@ -136,23 +136,29 @@ class SearchDirectory:
         self.write_json(METADATA_FILE, self.metadata)
 
     @property
-    def has_old_format(self) -> bool:
-        return self.metadata is not None and self.metadata["format"] < FORMAT_VERSION
+    def needs_revalidation(self) -> bool:
+        return self.metadata is not None and (
+            self.metadata["format"] < FORMAT_VERSION or self.revalidate_from is not None
+        )
 
     @property
     def revalidate_from(self) -> int | None:
         """The first level that needs revalidation, or None if all levels are valid."""
         if self.metadata is None:
             return None
-        if self.metadata["format"] == UNVALIDATED_FORMAT:
+        missing = missing_corrections(self.resume_key["corrections"], self.metadata["corrections"])
+        if self.metadata["format"] == UNVALIDATED_FORMAT or any(row.needs_revalidation for row in missing):
             return 0
-        level: int | None = self.metadata["revalidate_from"] if self.has_old_format else None
+        level: int | None = self.metadata.get("revalidate_from")
         return level
 
     def record_revalidation(self, *, next_level: int) -> None:
-        """Set `revalidate_from`. Format 5 prevents the releases that missed errors from adding levels."""
+        """Set `revalidate_from`. The format and the corrections keep the releases that missed errors from adding
+        levels."""
         assert self.metadata is not None
-        self.metadata = {**self.metadata, "format": PARTLY_VALIDATED_FORMAT, "revalidate_from": next_level}
+        version = max(self.metadata["format"], PARTLY_VALIDATED_FORMAT)
+        corrections = self.resume_key["corrections"]
+        self.metadata = {**self.metadata, "format": version, "corrections": corrections, "revalidate_from": next_level}
         self.write_json(METADATA_FILE, self.metadata)
 
     def finish_migration(self) -> None:

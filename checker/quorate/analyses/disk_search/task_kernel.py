@@ -7,7 +7,7 @@ import functools
 import os
 import pickle
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -129,9 +129,11 @@ class ArrayStateSource:
 class ArrayExpander:
     """A single-threaded successor generator. It has no reference cycles, so its buffers are freed with its task."""
 
-    def __init__(self, engine: TaskEngine) -> None:
+    def __init__(self, engine: TaskEngine, watched: Collection[int] = ()) -> None:
+        """Only the invariants among the `watched` properties are checked in the successors that a constraint drops."""
         self.source = ArrayStateSource(engine)
         self.worker = ExpanderThread(engine.kernel, self.source, 1, engine.canonical)
+        self.worker.ignore_in_dropped_states(set(range(len(engine.kernel.check))).difference(watched))
 
     def successor_batches(self, states: StateArray, *, reset_filter: bool = True) -> Batches:
         """Return the successors of `states` in batches. Recent duplicates may be omitted unless `reset_filter`."""

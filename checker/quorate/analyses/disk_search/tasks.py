@@ -75,10 +75,12 @@ class MergeTaskResult:
 # -- expansion
 
 
-def expand_blocks(config: TaskConfig, segment: StateSegment, begin: int, end: int) -> ExpandTaskResult:
+def expand_blocks(
+    config: TaskConfig, segment: StateSegment, begin: int, end: int, watched: Sequence[int]
+) -> ExpandTaskResult:
     """Expand the blocks from `begin` up to `end` of a segment. Stop at a step that fails or violates a property."""
     engine, result = get_engine(config), ExpandTaskResult()
-    expander, runs = ArrayExpander(engine), _SortedRunWriter(config, engine)
+    expander, runs = ArrayExpander(engine, watched), _SortedRunWriter(config, engine)
     with StateFileReader(config.folder / segment.name, engine.arrays) as level:
         for states in (level.read_block(number, segment.blocks) for number in range(begin, end)):
             for batch in expander.successor_batches(states, reset_filter=False):

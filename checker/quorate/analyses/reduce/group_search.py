@@ -150,6 +150,7 @@ class GroupSearch:
             options.interrupted,
             model._interpreter.initial_transitions(),
             options.on_progress,
+            keep_going=options.keep_going,
         )
         search = BreadthFirstSearch(
             kernel,
@@ -166,7 +167,7 @@ class GroupSearch:
             forbid_abort()
             total, compile_time = time.perf_counter() - start, compile_time + search.compile_seconds
             builder = _ReducedResultBuilder(
-                model, kernel, search, self.group.properties, stopped, initial.cuts, cache_dir
+                model, kernel, search, self.group.properties, stopped, initial.cuts, cache_dir, initial.violations
             )
             builder.replayer = FullModelReplayer(model, kernel, search, self.group.properties, swept)
             result = builder.build(Seconds(total, 0.0, compile_time, total - compile_time), deadlock=False)

@@ -9,6 +9,7 @@ from quorate.analyses.reduce.slicing import REMOVED_STEP
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.packing.layout import occupied_bits, word_masks
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
+from quorate.data.property_kinds import state_count
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault
 from quorate.execution.explanation.explain_property import explain_property
@@ -53,30 +54,36 @@ class FullModelReplayer(TraceReplayer):
         return self.participants.trace("reachable", prop.name, self._first(runs), None, None)
 
     def counterexample(self, violation: Violation) -> Trace:
-        runs = self._runs_to(violation.state)
+        runs = self._runs_through(violation)
         if violation.kind == "fault":
             # With fewer fields, a quantifier can visit elements in another order, and fail where the model does not.
             self._may_differ = True
             run = self._first(run for run in runs if self._fault(violation, run.last_state) is not None)
             return self.participants.trace("fault", None, run, self._fault(violation, run.last_state), None)
-        prop, count = self._property_of(violation), 1
-        if violation.is_step_invariant:
-            assert violation.action is not None
-            name, count = self.kernel.system.actions[violation.action].name, 2
-            self._may_differ = name == REMOVED_STEP
-            only = None if name == REMOVED_STEP else name
-            runs = (
-                run.extended(step)
-                for run in runs
-                for step in self._steps(run.last_state, only)
-                if self._is_within_constraints(step)
-            )
+        prop = self._property_of(violation)
+        count = state_count(prop.kind)
         run = self._first(run for run in runs if self._evaluate(prop, *run.last_states(count)) is False)
         reason = explain_property(prop, *map(self.model._interpreter.at, run.last_states(count)))
         return self.participants.trace(violation.kind, prop.name, run, None, reason)
 
-    def _fault(self, violation: Violation, state: State) -> Fault | None:
+    def _runs_through(self, violation: Violation) -> Iterator[Execution]:
+        """Return the executions up to a violation's state, and on through the violating action if there is one."""
+        if violation.successor is None:
+            return self._runs_to(violation.state)
         if violation.action is None:
+            return self._starts(violation.successor)
+        name = self.kernel.system.actions[violation.action].name
+        self._may_differ = name == REMOVED_STEP
+        only = None if name == REMOVED_STEP else name
+        runs = self._runs_to(violation.state)
+        return (run.extended(step) for run in runs for step in self._steps(run.last_state, only))
+
+    def _starts(self, packed: tuple[int, ...]) -> Iterator[Execution]:
+        states = (step.state for step in self.model._interpreter.initial_transitions())
+        return (Execution(state) for state in states if state is not None and self.kernel.codec.encode(state) == packed)
+
+    def _fault(self, violation: Violation, state: State) -> Fault | None:
+        if violation.property is not None or violation.action is None:
             prop = self._property_of(violation)
             return find_condition_fault(prop, self.model._interpreter.at(state))
         return find_step_fault(self.model, self.kernel.system.actions[violation.action].name, state, self.properties)
@@ -97,9 +104,8 @@ class FullModelReplayer(TraceReplayer):
             if index is None:
                 raise self.mismatch("the kernel cannot repeat one of its own steps")
             actions.append(self.kernel.system.actions[index].name)
-        encode, visited = self.kernel.codec.encode, set[tuple[int, State]]()
-        starts = (step.state for step in self.model._interpreter.initial_transitions())
-        stack: list[Iterator[Execution]] = [(Execution(s) for s in starts if s is not None and encode(s) == path[0])]
+        visited = set[tuple[int, State]]()
+        stack = [self._starts(path[0])]
         while stack and len(visited) < MAX_VISITS + len(path):
             run, depth = next(stack[-1], None), len(stack) - 1
             if run is None:

@@ -136,16 +136,16 @@ class _StepRemover:
             pattern = StepPattern(original.action, partial(eq, original.arguments))
             self.budget -= 1
             step = next(matching_steps(self.model, state, pattern), None)
-            if step is None or step.state is None or step.state._is_identical(state) or self._is_pruned(step.state):
+            if step is None or step.state is None or step.state._is_identical(state):
                 continue
-            taken.append(step)
-            if self._is_violated(state, step.state):
-                return taken
-            state = step.state
+            is_pruned = violated_constraint(self.model, step.state) is not None
+            # A dropped state can violate an invariant, but it reaches no goal.
+            if not (is_pruned and self.prop.kind == "reachable") and self._is_violated(state, step.state):
+                return [*taken, step]
+            if not is_pruned:
+                taken.append(step)
+                state = step.state
         return None
-
-    def _is_pruned(self, state: State) -> bool:
-        return violated_constraint(self.model, state) is not None
 
     def _is_violated(self, old: State, new: State) -> bool:
         views = (old, new) if self.prop.is_step_invariant else (new,)

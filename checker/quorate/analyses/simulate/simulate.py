@@ -99,7 +99,7 @@ def simulate(
         starts = enumerate_initial_states(model, kernel, limits, stop, _sample_initial_transitions(model, seed))
         search = RandomWalkSearch(
             kernel,
-            starts.states,
+            [] if starts.violations else starts.states,
             starts.dropped,
             SearchOptions(limits, stop, deadlock=deadlock, threads=threads if kernel.fallback is None else 1),
             seed=seed,
@@ -126,11 +126,13 @@ def _walk(
     search.shrink = partial(shrink_failure, build.model, kernel, chosen, deadlock=search.deadlock)
     search.run()
     stats = search.walk_statistics(time.perf_counter() - search.start_time)
-    stopped = search.aborted if starts.states else starts.stopped
+    stopped = search.aborted if search.initial else starts.stopped
     if stopped is None and not search.is_fully_expanded:
         stopped = Inconclusive(OnlySimulated(stats.count, stats.longest, is_interrupted=search.interrupted()))
 
-    builder = CheckResultBuilder(build.model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir)
+    builder = CheckResultBuilder(
+        build.model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir, starts.violations
+    )
     builder.with_advice = not search.interrupted()
     seconds = Seconds(0.0, 0.0, compiling + search.compile_seconds, stats.seconds)
     result = builder.build(seconds, deadlock=search.deadlock)

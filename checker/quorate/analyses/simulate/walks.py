@@ -22,7 +22,7 @@ from quorate.codegen.kernel import ADDRESS, Kernel
 from quorate.codegen.kernel_abi import ExpansionStop, Job, stutter_words
 from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.host.memory import zeroed_array
-from quorate.search.results import Violation
+from quorate.search.results import Violation, stop_violation
 
 WALKS_PER_BLOCK = 1024
 BUFFER_CAPACITY = 1 << 14
@@ -223,12 +223,10 @@ class Walker:
 
     def _read_step_violation(self) -> Violation:
         job = self.job
-        action, detail = int(job[Job.ACTION]), int(job[Job.DETAIL])
-        if job[Job.STOP_REASON] == ExpansionStop.FAULT:
-            return Violation("fault", 0, action=action, site=detail)
         # The violating successor is stored after the completed ones.
         offset = job[Job.FILLED] * self.words
-        return Violation("step_invariant", 0, detail, action, tuple(self.buffer[offset : offset + self.words]))
+        successor = tuple(self.buffer[offset : offset + self.words])
+        return stop_violation(ExpansionStop(job[Job.STOP_REASON]), job[Job.DETAIL], 0, job[Job.ACTION], successor)
 
     def _check_states(
         self, active: int, steps: int, watched: list[int], witnesses: dict[int, WalkEvent]

@@ -50,7 +50,8 @@ class MixedRun:
             for number, step in enumerate(self.trace.steps[1:], start=1):
                 version = self.new if number in new_steps else self.old
                 after = next((item.state for item in self._take(version, number, states[-1]) if item.state), None)
-                if after is None or violated_constraint(version.model, after):
+                is_last = number + 1 == len(self.trace.steps) and self.trace.kind in ("invariant", "step_invariant")
+                if after is None or (not is_last and violated_constraint(version.model, after)):
                     return False
                 # A variable that only one version has keeps the value that this version gave it.
                 states.append({**states[-1], **step.state, **after.to_data()})

@@ -147,6 +147,7 @@ class ChainSearch(BreadthFirstSearch):
         if len(packed_network(self.kernel, self.bound, state)) <= self.bound.limit:
             return
         self._replayer = self._replayer or DeliveryStage(self.kernel, self.store)
+        self._replayer.ignore_in_dropped_states(self.expander.ignored)
         words = (ctypes.c_uint64 * len(state))(*state)
         for batch in self._replayer.expand_array(ctypes.addressof(words), 1):
             yield from (tuple(batch.buffer[i * batch.words : (i + 1) * batch.words]) for i in range(batch.count))

@@ -15,9 +15,8 @@ from contextlib import contextmanager
 from typing import Any
 
 from quorate.codegen.kernel import Kernel, build_kernel
-from quorate.codegen.kernel_abi import ExpansionStop, Job
+from quorate.codegen.kernel_abi import ExpansionStop, Job, StepResult
 from quorate.codegen.llvm.jit import CompiledModule
-from quorate.codegen.step_invariants import StepResult
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.fallback import Fallback
 from quorate.compiler.stubs import InterpretedAction, InterpretedCondition
@@ -56,13 +55,14 @@ class MixedKernel(Kernel):
         self._decoded: tuple[bytes, list[int]] = (b"", [])
         self._error_site = len(self.system.sites) - 1
         constraints = [python.condition(prop) for prop in model._meta.constraints()]
+        safety = [prop for prop in selected if not prop.is_temporal]
+        self._properties = [python.condition(prop, is_step=prop.is_step_invariant) for prop in safety]
+        invariants = {index: self._properties[index] for index, prop in enumerate(safety) if prop.kind == "invariant"}
         self._expanders = {
-            index: StripExpander(self.system, index, python.action(action), constraints, size=self._size)
+            index: StripExpander(self.system, index, python.action(action), constraints, invariants, size=self._size)
             for index, action in enumerate(self.system.actions)
             if isinstance(action, InterpretedAction)
         }
-        safety = [prop for prop in selected if not prop.is_temporal]
-        self._properties = [python.condition(prop, is_step=prop.is_step_invariant) for prop in safety]
         self._temporal_predicates = [atom for prop in selected if prop.is_temporal for atom in prop.conditions]
 
     @property

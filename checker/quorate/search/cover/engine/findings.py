@@ -74,6 +74,15 @@ class FindingLog:
             if value != TRUE:
                 self.record(IN_STEP, number, value, source, move)
 
+    def check_dropped(self, source: StoredState, move: ActorMove, key: Words) -> None:
+        """Check a move to a key that a constraint drops, and the invariants in that key."""
+        self.check_step(source, move, key)
+        self.parts.code.calls += len(self.invariants)
+        for number in self.invariants:
+            value = self.parts.code.evaluate(number, key, key)
+            if value != TRUE:
+                self.record(IN_STATE, number, value, source, move)
+
     def is_pruned(self, source: StoredState, move: ActorMove | None, key: Words) -> bool:
         for index in range(len(self.constraints)):
             value = self.parts.code.evaluate(self.constraints[index], key, key)

@@ -94,8 +94,13 @@ class CoverEngine:
         antichain = orbit.antichain
         if antichain.changed_in == 0:
             self.open(antichain, source, move)
+        if antichain.is_pruned:
+            if move is not None and orbit.checked_from is not source.antichain:
+                orbit.checked_from = source.antichain
+                self.log.check_dropped(source, move, self.successor.key)
+            return
         # The successor was covered in an earlier round, and no further message has become live for it.
-        if antichain.is_pruned or antichain.changed_in <= source.expanded_in:
+        if antichain.changed_in <= source.expanded_in:
             return
         self.generated += 1
         if move is not None and source.expanded_in == 0 and orbit.checked_from is not source.antichain:
