@@ -167,7 +167,7 @@ def test_violation_in_initial_state_is_reported():
     assert len(result.verdict.trace.steps) == 1
 
 
-def test_initial_state_dropped_by_constraint_is_not_a_violation():
+def test_initial_state_dropped_by_constraint_can_be_a_violation():
     class Dropped(Model):
         x = Int(0, 9, init=...)
 
@@ -188,8 +188,8 @@ def test_initial_state_dropped_by_constraint_is_not_a_violation():
             return self.x < 5
 
     result = quorate.prove(Dropped(), workers=1, generalize=False)
-    assert statuses(result) == {"never_high": "inductive"}
-    assert quorate.check(Dropped()).exit_code == Exit.HOLDS
+    assert statuses(result) == {"never_high": "violated"}
+    assert quorate.check(Dropped()).exit_code == Exit.SAFETY
 
 
 def test_proof_is_redone_when_its_lemma_fails():
