@@ -208,7 +208,7 @@ POLLER = """
 
     @transaction(p=Poller)
     def poll(self, p):
-        for event in self.events.filter(id__gt=self.cursor):
+        for event in self.events.filter(id__gt=self.cursor).order_by("id"):
             self.cursor = event.id
 
     @invariant

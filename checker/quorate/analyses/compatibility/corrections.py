@@ -8,6 +8,7 @@ Add a row to `CORRECTIONS` when a change to Quorate alters the states, the prope
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 
@@ -104,6 +105,14 @@ def _has_constraint(model: Model) -> bool:
     return bool(model._meta.constraints())
 
 
+def _locks_unordered_rows(model: Model) -> bool:
+    return model._has_database and any(action.name.endswith("_unordered") for action in model._meta.actions)
+
+
+def _has_sequence(model: Model) -> bool:
+    return model._has_database and any(re.fullmatch("_.+_used", name) for name in model._meta.variables)
+
+
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
@@ -120,6 +129,8 @@ CORRECTIONS = (
         forces_restart=False,
         needs_revalidation=True,
     ),
+    Correction("row-order", "1.6.0", "locking reads without order_by", _locks_unordered_rows, forces_restart=False),
+    Correction("row-ids", "1.6.0", "the ids that create() takes", _has_sequence, forces_restart=True),
 )
 
 

@@ -16,7 +16,7 @@ from quorate.extensions.database.declarations import Database, DatabaseTable, Po
 from quorate.extensions.database.foreign_keys import ForeignKeys
 from quorate.extensions.database.frontend.helper_inlining import InlinedAttributes, overrides_inlined
 from quorate.extensions.database.frontend.non_transactional_access import check_helper_calls, check_table_access
-from quorate.extensions.database.frontend.row_saves import deleted_tables, expand_saves
+from quorate.extensions.database.frontend.row_saves import deleted_tables, expand_saves, tables_with_visible_sequence
 from quorate.extensions.database.frontend.split_transaction import TransactionSplitter
 from quorate.extensions.database.program_points import TransactionStep
 from quorate.extensions.database.properties import lower_property_queries
@@ -150,6 +150,7 @@ class _DatabaseBuilder:
             locks_scans=any(level.locks_scans for level in levels),
             locks=locks,
             waits_for_several=any(splitter.waits_for_several for splitter in splitters),
+            sequences=splitters[0].sequences,
         )
         references = ForeignKeys(self.schema.tables, self.schema.db)
         variables = DatabaseVariables(self.model, self.clients.type, references, traits)
@@ -194,7 +195,9 @@ class _DatabaseBuilder:
                 diagnostics += [problem.diagnostic for problem in splitter.normalizer.errors]
                 splitters += [] if splitter.normalizer.errors else [splitter]
         steps, deleted = [], {table for splitter in splitters for table in deleted_tables(splitter)}
+        sequences = tables_with_visible_sequence(splitters)
         for splitter in splitters:
+            splitter.sequences = sequences
             with self._collecting(diagnostics, splitter.name):
                 expand_saves(splitter, deleted)
                 steps += [(splitter, step) for step in generate_steps(splitter)]

@@ -62,6 +62,7 @@ class TableQuery:
     FOR SHARE. `session` marks a statement that acquires or releases a session-level advisory lock. `switches` holds
     the lock options whose values are known only at run time, and `matches_many` marks a `get` that is not by a key.
     Normalization removes both. `bounds` holds the ordering lookups, such as `n__lt`, whose values may be None.
+    `is_ordered` marks a query with `order_by`.
     """
 
     table: str
@@ -76,6 +77,7 @@ class TableQuery:
     session: Literal["", "lock", "unlock"] = ""
     switches: tuple[ast.keyword, ...] = ()
     matches_many: bool = False
+    is_ordered: bool = False
     bounds: tuple[tuple[str, ast.expr], ...] = ()
 
     @property

@@ -58,6 +58,13 @@ def commit(self: Any, w: Any, BEFORE_WRITE: Block, DROP_PENDING: Block) -> None:
 
 
 @template
+def retire_id(self: Any, r: Any) -> None:
+    """Record the id of a deleted row as used. An initial row has had no INSERT to do so."""
+    if self._TABLE_new[r].row is None:
+        self._TABLE_used.add(r)
+
+
+@template
 def keep_version(self: Any, w: Any, r: Any) -> None:
     """Keep the old version of a row for clients with a snapshot."""
     for v in self._Client:

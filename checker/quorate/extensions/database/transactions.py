@@ -33,6 +33,7 @@ class DatabaseTraits:
     locks_scans: bool
     locks: shared_locks.LockUsage
     waits_for_several: bool
+    sequences: set[str]
 
     def restored_locks(self, table: str, references: ForeignKeys) -> list[str]:
         """Return the suffixes of a table's lock variables that PostgreSQL's ROLLBACK TO SAVEPOINT restores."""
@@ -141,6 +142,7 @@ class _HelperWriter:
                 before += table.statements(
                     templates.keep_referenced_version if is_referenced else templates.keep_version
                 )
+            before += table.statements(templates.retire_id) if name in traits.sequences else []
             drop_pending = [] if traits.locks_scans else table.statements(drop)
             code += table.statements(templates.commit, BEFORE_WRITE=before, DROP_PENDING=drop_pending)
         return code

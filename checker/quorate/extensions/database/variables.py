@@ -57,6 +57,8 @@ class DatabaseVariables:
         self.declare_server_var(f"_{name}_new", Map(table.id, Option(change), init=None))
         self.declare_server_var(f"_{name}_lock", Map(table.id, Option(self.client), init=None))
         self.declare_server_var(f"_{name}_todo", Map(self.client, Set(table.id), init=set()))
+        if name in self.traits.sequences:
+            self.declare_server_var(f"_{name}_used", Set(table.id, init=set()))
         if self.references.is_referenced(name):
             self.declare_server_var(f"_{name}_strong", Map(table.id, Bool(), init=False))
         if self.references.is_referenced(name) or self.traits.locks_scans:

@@ -25,7 +25,7 @@ class Shop(Model):
     @autocommit(w=Worker)
     def work(self, w):
 """
-LOOPS = ["for job in self.jobs.all():", "for i in range(2):", "while self.done == 0:"]
+LOOPS = ['for job in self.jobs.order_by("id"):', "for i in range(2):", "while self.done == 0:"]
 
 
 def load(tmp_path, body):

@@ -48,7 +48,7 @@ MEANT = {
         if new.exists() and self.done == 0:
             new.first().update(status="taken")""",
     "each row": """
-        for job in self.jobs.filter(owner__isnull=True):
+        for job in self.jobs.filter(owner__isnull=True).order_by("id"):
             job.update(owner=w, tries=F("tries"))""",
     "two at once": """
         a, b = self.jobs.first(), self.jobs.count()

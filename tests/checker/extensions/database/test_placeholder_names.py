@@ -19,7 +19,7 @@ class Names(Model):
     @autocommit(w=Client)
     def row_loop(self, w):
         require(1 not in self.done)
-        for {name} in self.{name}.all():
+        for {name} in self.{name}.order_by("id"):
             self.total += {name}.n
         self.done.add(1)
 

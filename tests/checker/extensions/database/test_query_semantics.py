@@ -140,7 +140,7 @@ def bump(self, job, by=1):
     job.save(update_fields=["n"])
 
 def find(self, n):
-    for job in self.jobs.all():
+    for job in self.jobs.order_by("id"):
         with self.db.atomic():
             if job.n == n:
                 return True
@@ -304,7 +304,7 @@ def test_first_parameter_may_have_any_name(tmp_path):
         @autocommit(w=Worker)
         def other(this, w):
             before = this.out
-            for job in this.jobs.all():
+            for job in this.jobs.order_by("id"):
                 job.update(n=1)
             this.out = before"""
     model = load(tmp_path, "require(False)", other)

@@ -201,8 +201,8 @@ class Billing(Model):
     @transaction(c=Client)
     def bill(self, c):
         require(self.total == 0)
-        open_ones = self.rows.filter(paid=False)
-        for row in open_ones:
+        open_ones = self.rows.filter(paid=False).order_by("id")
+        for row in open_ones.all():
             for _ in range(2):
                 self.rows.filter(id=row.id).update(tries=F("tries") + 1)
         if open_ones.exists() and self.total == 0:

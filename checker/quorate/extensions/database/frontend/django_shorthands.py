@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import copy
+from collections.abc import Iterator
 
 from quorate.extensions.database.declarations import DatabaseTable
 from quorate.extensions.database.foreign_keys import as_foreign_key
@@ -86,6 +87,28 @@ def reject_column_assignment(parser: QueryParser, node: ast.stmt) -> None:
             if any(isinstance(call, ast.Call) and ast.unparse(call.func) == "F" for call in ast.walk(value)):
                 hint = f"write {ast.unparse(row)}.update({column}={ast.unparse(value)})"
                 raise parser.error("Q705", "F() cannot be assigned to a column", value, hint)
+
+
+def reject_cached_rows(parser: QueryParser, name: str, block: list[ast.stmt]) -> None:
+    """Raise TransformError if Django would answer a use of the query set `name` with the rows of an earlier use."""
+    is_cached = False
+    for use, method, is_in_loop in _uses(name, ast.Module(block, []), is_in_loop=False):
+        if method not in ("", "count", "exists", "first"):
+            continue
+        if is_cached or (is_in_loop and not method):
+            message = f"Django reuses the rows that it has fetched for {name}, but the model would query again"
+            hint = f"write {name}.all() to query again, or keep the earlier result in a local"
+            raise parser.error("Q706", message, use, hint)
+        is_cached = not method
+
+
+def _uses(name: str, node: ast.AST, *, is_in_loop: bool) -> Iterator[tuple[ast.Name, str, bool]]:
+    """Yield each read of a local in source order, the method that it calls or "", and whether a loop repeats it."""
+    for child in ast.iter_child_nodes(node):
+        repeats = isinstance(node, ast.While) or (isinstance(node, ast.For) and child is not node.iter)
+        if isinstance(child, ast.Name) and child.id == name and isinstance(child.ctx, ast.Load):
+            yield child, node.attr if isinstance(node, ast.Attribute) else "", is_in_loop or repeats
+        yield from _uses(name, child, is_in_loop=is_in_loop or repeats)
 
 
 def expand_get_or_create(parser: QueryParser, node: ast.stmt, self_name: str) -> list[ast.stmt] | None:

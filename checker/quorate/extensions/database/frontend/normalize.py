@@ -11,6 +11,7 @@ from quorate.extensions.database.frontend import templates
 from quorate.extensions.database.frontend.django_shorthands import (
     ShorthandRewriter,
     expand_get_or_create,
+    reject_cached_rows,
     reject_column_assignment,
 )
 from quorate.extensions.database.frontend.helper_inlining import QueryHelperInliner
@@ -91,6 +92,7 @@ class QueryNormalizer:
                 hint = f"copy {changed} to another local, and use that in the query set"
                 raise self.parser.error("Q706", f"{changed} changes before {name} is evaluated", target, hint)
         self.parser.bind_queryset(name, node.value)
+        reject_cached_rows(self.parser, name, later)
         return self._specialize(hoisted)
 
     def _specialize(self, statements: list[ast.stmt]) -> list[ast.stmt]:
@@ -252,6 +254,7 @@ class QueryNormalizer:
     def _lower_row_loop(self, name: str, node: ast.For) -> list[ast.stmt]:
         """Rewrite a `for` over a query as one fetch of all its rows, followed by a `while` loop."""
         hoisted = self._hoist_nested(node.iter)
+        self.parser.reject_unordered(node.iter)
         fetch, rows = self.results.fetch_rows(node.iter, name)
         table = self.parser.locals[ast.unparse(rows)].table
         self.results.declare_local(name, LiveLocal("row", table), node)

@@ -14,6 +14,8 @@ NESTED_SCOPES = (ast.GeneratorExp, ast.ListComp, ast.SetComp, ast.DictComp, ast.
 """Expressions whose bodies may be evaluated any number of times."""
 SHORT_CIRCUITS = (ast.BoolOp, ast.IfExp)
 """Expressions that evaluate some operands only conditionally."""
+ORDER_FREE = ("sum", "any", "all", "len", "min", "max", "set", "frozenset", "sorted")
+"""The functions whose result does not depend on the order of their argument's elements."""
 
 
 class QueryHoister(ast.NodeTransformer):
@@ -44,11 +46,22 @@ class QueryHoister(ast.NodeTransformer):
             self._check_unconditional(node.iter, "a query")
             self.hoist_arguments(node.iter)
             self.ancestors = outer
+            if not self._ignores_order(scopes[0]):
+                parser.reject_unordered(node.iter)
             fetch, rows = self.results.fetch_rows(node.iter, node.target.id)
             self.hoisted.append(fetch)
             node.iter = parse_expr("ROWS.values()", node.iter, {"ROWS": rows})
             node.ifs.insert(0, parse_expr(f"{node.target.id} is not None", node.target))
         return self.generic_visit(node)
+
+    def _ignores_order(self, comprehension: ast.AST) -> bool:
+        """Return True if the use of a comprehension, which is an ancestor, does not depend on its order."""
+        position = self.ancestors.index(comprehension)
+        match self.ancestors[position - 1]:
+            case ast.Call(ast.Name(function), _, keywords) if function in ORDER_FREE:
+                # With a key, the order breaks ties.
+                return all(keyword.arg != "key" for keyword in keywords)
+        return isinstance(comprehension, ast.SetComp)
 
     def hoist_arguments(self, node: ast.expr) -> None:
         """Hoist the queries in the arguments of a call chain, in evaluation order."""

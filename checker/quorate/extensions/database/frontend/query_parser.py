@@ -69,6 +69,14 @@ class QueryParser(OperandParser):
         self._parse_chain(node, "rows")
         self.querysets[name] = node
 
+    def reject_unordered(self, rows: ast.expr) -> None:
+        """Raise TransformError if a server may return the rows of a query set in several orders."""
+        query = self._parse_chain(rows, "rows")
+        assert query is not None
+        if not (query.is_ordered or self.fixes_key(self.tables[query.table], query.where)):
+            hint = f'write {ast.unparse(rows)}.order_by("id"), here and in your code; sum, any and all need no order'
+            raise self.error("Q704", "without order_by, a server may return these rows in any order", rows, hint)
+
     def parse(self, node: ast.AST | None) -> TableQuery | None:
         """Return the query that an expression executes, or None. Raises TransformError for an invalid query."""
         match node:
@@ -146,7 +154,7 @@ class QueryParser(OperandParser):
         if name == "order_by":
             if call.keywords or [*map(self.constant, call.args)] not in (["id"], ["pk"]):
                 raise self.error("Q704", '.order_by() supports only "id"', call, ORDER_HINT)
-            return query
+            return replace(query, is_ordered=True)
         kwargs = self.keywords(name, call)
         if name in WRITE_METHODS:
             query = self._without_lock(query, name, call)
@@ -166,6 +174,9 @@ class QueryParser(OperandParser):
                 return replace(query, op=name, values=self._parse_changes(table, kwargs, call))
             case "create":
                 return self._parse_insert(query, kwargs, call)
+            case "exists" if query.lock in ("nowait", "skip") and not self.fixes_key(table, query.where):
+                hint = "write .first() is not None, which locks the row with the lowest id"
+                raise self.error("Q704", "a server may lock any matching row for .exists()", call, hint)
             case "count":
                 # SQL rejects FOR UPDATE with an aggregate, so Django omits the lock.
                 return replace(query, op=name, lock=None, strength="update", switches=())

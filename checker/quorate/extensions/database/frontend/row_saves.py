@@ -4,11 +4,11 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Container
+from collections.abc import Container, Iterator, Sequence
 from typing import Any
 
 from quorate.extensions.database.frontend.live_locals import TransactionMethod
-from quorate.extensions.database.queries import LiveLocal
+from quorate.extensions.database.queries import LiveLocal, TableQuery
 from quorate.language.transform.templates import Block, template
 from quorate.language.transform.text_templates import parse_expr
 
@@ -38,11 +38,27 @@ def check_has_id(IS_DELETED: Any) -> None:
     assert not IS_DELETED, "save() after the row's own delete() is not modeled: write create(...)"
 
 
+def _queries(method: TransactionMethod) -> Iterator[TableQuery]:
+    statements = (node for part in method.body for node in ast.walk(part) if isinstance(node, ast.Assign | ast.Expr))
+    return filter(None, (method.parser.parse(node.value) for node in statements))
+
+
 def deleted_tables(method: TransactionMethod) -> set[str]:
     """Return the tables from which a method deletes rows."""
-    statements = (node for part in method.body for node in ast.walk(part) if isinstance(node, ast.Assign | ast.Expr))
-    queries = (method.parser.parse(node.value) for node in statements)
-    return {query.table for query in queries if query is not None and query.op == "delete"}
+    return {query.table for query in _queries(method) if query.op == "delete"}
+
+
+def tables_with_visible_sequence(methods: Sequence[TransactionMethod]) -> set[str]:
+    """Return the tables for which the methods could notice that `create()` repeats the id of a deleted row."""
+    created, deleted, read = set[str](), set[str](), set[str]()
+    for method in methods:
+        created |= {query.table for query in _queries(method) if query.op == "create" and query.key is None}
+        deleted |= deleted_tables(method)
+        for node in ast.walk(ast.Module(method.body, [])):
+            match node:
+                case ast.Attribute(ast.Name(name), "id" | "pk") if name in method.locals:
+                    read.add(method.locals[name].table)
+    return created & deleted & read
 
 
 def expand_saves(method: TransactionMethod, tables: Container[str]) -> None:

@@ -59,6 +59,8 @@ class TransactionSplitter(TransactionMethod, MethodSplitter):
         """True if some statement may have to be rolled back without its transaction."""
         self.locks = LockUsage()
         """The optional locks that any method of the model takes."""
+        self.sequences: set[str] = set()
+        """The tables that record their used ids, so that an INSERT prefers a new one."""
         self.waits_for_several = False
         """True if some statement may wait for a lock that has several holders."""
         self.first_query: ast.stmt | None = None

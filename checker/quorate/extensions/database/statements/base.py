@@ -209,7 +209,8 @@ class BaseStatementWriter:
 
     def collect_row(self) -> list[ast.stmt]:
         """Emit the code that adds the current row to the statement's result set."""
-        return self.emit(f"{self.result}[r_] = {self.result_row()}") + self.report_row()
+        store = f"{self.result}[r_] = {self.result_row()}" if self.result else "pass"
+        return self.emit(store) + self.report_row()
 
     def store_result(self, value: str) -> list[ast.stmt]:
         return self.emit(f"{self.result} = {value}" if self.result else "pass")

@@ -177,7 +177,8 @@ class InnodbWriter(InnodbBaseWriter):
             RESULT=self.insert_result(),
         )
         if query.key is None:
-            return self.fill(innodb_templates.insert_at_free_id, IN_SQL=self.emit_sql_hint(), WRITE=write)
+            tests = [f"self.{self.table.name}[r_] is None", f"self._{self.table.name}_new[r_] is None"]
+            return self.insert_at_free_id(innodb_templates.insert_at_free_id, tests, write)
         key = self.splitter.lower_locals(query.key)
         return self.fill(innodb_templates.insert_at_given_id, KEY=key, IN_SQL=self.emit_sql_hint(), WRITE=write)
 

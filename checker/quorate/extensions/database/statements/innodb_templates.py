@@ -331,13 +331,13 @@ def insert_at_given_id(self: Any, KEY: Any, IN_SQL: Block, WRITE: Block) -> None
 
 
 @template
-def insert_at_free_id(self: Any, W: Any, IN_SQL: Block, WRITE: Block) -> None:
+def insert_at_free_id(self: Any, W: Any, IS_FREE: Any, IN_SQL: Block, WRITE: Block) -> None:
     """Insert at the first free id, or at the id reserved before a wait."""
     has_id_ = any(r_ in self._TABLE_begun and self._TABLE_lock[r_] == W for r_ in self.TABLE_id)
-    within_(has_id_ or any(self.TABLE[r_] is None and self._TABLE_new[r_] is None for r_ in self.TABLE_id))
+    within_(has_id_ or any(IS_FREE for r_ in self.TABLE_id))
     for r_ in self.TABLE_id:
         is_mine_ = r_ in self._TABLE_begun and self._TABLE_lock[r_] == W
-        if is_mine_ if has_id_ else self.TABLE[r_] is None and self._TABLE_new[r_] is None:
+        if is_mine_ if has_id_ else IS_FREE:
             IN_SQL()
             WRITE()
             break

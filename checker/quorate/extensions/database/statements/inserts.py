@@ -6,6 +6,7 @@ import ast
 
 from quorate.extensions.database.statements import templates
 from quorate.extensions.database.statements.row_locks import LockingWriter
+from quorate.language.transform.templates import Template
 
 
 class InsertWriter(LockingWriter):
@@ -27,9 +28,7 @@ class InsertWriter(LockingWriter):
             write += insert + self.emit(f"{todo}.add(r_)") + checks + self.emit(f"{todo}.discard(r_)")
         write += self.check_parents(old=None) + self.insert_title() + self.insert_result()
         if query.key is None:
-            return self.fill(
-                templates.insert_at_free_id, IS_FREE=self.is_free_id(), IN_SQL=self.emit_sql_hint(), WRITE=write
-            )
+            return self.insert_at_free_id(templates.insert_at_free_id, self.free_id_tests(), write)
         return self.fill(
             templates.insert_at_given_id,
             KEY=self.splitter.lower_locals(query.key),
@@ -40,8 +39,20 @@ class InsertWriter(LockingWriter):
             WRITE=write,
         )
 
-    def is_free_id(self) -> ast.expr:
-        """Return the test of whether a new row may take the id `r_`.
+    def insert_at_free_id(self, code: Template, tests: list[str], write: list[ast.stmt]) -> list[ast.stmt]:
+        """Emit an INSERT at the first id `r_` that passes the `tests`.
+
+        A table with a sequence repeats an id only if it has no new one. Pruning that step instead would hide runs.
+        """
+        name, is_free = self.table.name, " and ".join(tests)
+        if name in self.splitter.sequences:
+            has_new_id = f"any(r_ not in self._{name}_used and {is_free} for r_ in self.{name}_id)"
+            is_free += f" and (r_ not in self._{name}_used or not {has_new_id})"
+            write = self.emit(f"self._{name}_used.add(r_)") + write
+        return self.fill(code, IS_FREE=self.expr(is_free), IN_SQL=self.emit_sql_hint(), WRITE=write)
+
+    def free_id_tests(self) -> list[str]:
+        """Return the tests of whether a new row may take the id `r_`.
 
         A sequence never repeats an id, so the id must not denote a deleted row in a snapshot that the INSERT affects.
         """
@@ -51,7 +62,7 @@ class InsertWriter(LockingWriter):
             tests.append(f"self._{name}_seen(W, r_) is None")
             if isolation.is_serializable:
                 tests.append(f"all(self._{name}_seen(v_, r_) is None for v_ in self._Client)")
-        return self.expr(" and ".join(tests))
+        return tests
 
     def insert_title(self) -> list[ast.stmt]:
         return self.emit(f"title_(self, {', '.join(['id=r_', *self.write_title()])})")

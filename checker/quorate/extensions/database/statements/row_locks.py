@@ -1,8 +1,8 @@
 """Code generation for statements that lock rows: UPDATE, DELETE and locking SELECTs.
 
 A statement first records the matching rows, then locks them one by one. At a row that another client has locked, it
-waits; the same step later resumes and rechecks the row, as `UPDATE … WHERE` does in PostgreSQL. An UPDATE or
-DELETE may also visit its rows in any other order, because the order depends on the query plan and on earlier updates.
+waits; the same step later resumes and rechecks the row, as `UPDATE … WHERE` does in PostgreSQL. Without
+ORDER BY, it may visit its rows in any other order, because the order depends on the query plan and on earlier updates.
 """
 
 from __future__ import annotations
@@ -60,12 +60,18 @@ class LockingWriter(UniqueCheckWriter):
     def has_unordered_rows(self) -> bool:
         """Return True for a PostgreSQL statement that may lock several rows and has no ORDER BY."""
         isolation = self.splitter.isolation
-        if isolation.locks_scans or isolation.has_one_writer or self.query.op not in ("update", "delete"):
+        query = self.query
+        # Django drops `order_by` from a write and from `exists`.
+        is_unordered = query.op in ("update", "delete", "exists") or (
+            query.op in ("rows", "len") and not query.is_ordered
+        )
+        if isolation.locks_scans or isolation.has_one_writer or not self.can_wait or not is_unordered:
             return False
         return not self.splitter.parser.fixes_key(self.table, self.query.where)
 
     def emit_out_of_order(self) -> list[ast.stmt]:
-        """Emit a visit of the row `NEXT_ROW` alone. The order matters only if some row may block or fail."""
+        """Emit a visit of the row `NEXT_ROW` alone. The order matters only if some row may block or fail, or if the
+        statement stops at its first row."""
         name, values = self.table.name, self.query.values
         checked = {column for key in self.table.unique for column in key}
         checked |= {column for column, _ in self.splitter.references.parents(name)}
@@ -73,7 +79,7 @@ class LockingWriter(UniqueCheckWriter):
         if shared := self.shared_conflict("s_", "v_", bool(self.lock_strength()[1])):
             is_held = f"({is_held}) or ({shared})"
         is_contended = f"any({is_held} for s_ in self._{name}_todo[W] for v_ in self._Client)"
-        matters = self.expr("True" if checked & {*values} else is_contended)
+        matters = self.expr("True" if checked & {*values} or self.query.op == "exists" else is_contended)
         return self.fill(templates.visit_out_of_order, ORDER_MATTERS=matters, VISIT=self.lock_rows(f"r_ == {NEXT_ROW}"))
 
     def lock_rows(self, is_due: str) -> list[ast.stmt]:

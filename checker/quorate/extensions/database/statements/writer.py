@@ -9,7 +9,7 @@ from quorate.extensions.database import serializable
 from quorate.extensions.database.dialects import sqlite
 from quorate.extensions.database.frontend.split_transaction import TransactionSplitter
 from quorate.extensions.database.program_points import IDLE, ProgramPoint, TransactionStep
-from quorate.extensions.database.queries import ADVISORY_TABLE
+from quorate.extensions.database.queries import ADVISORY_TABLE, WRITE_METHODS
 from quorate.extensions.database.statements import templates
 from quorate.extensions.database.statements.inserts import InsertWriter
 from quorate.extensions.database.statements.row_locks import NEXT_ROW
@@ -55,7 +55,8 @@ class StatementWriter(InsertWriter):
         if self.has_unordered_rows():
             guard = self.emit(*guards, "require_(self._waits[W] is None)", **values)
             statements = copy.deepcopy([*guard, *title, *setup, *self.emit_out_of_order()])
-            name, choices = f"{label}_reordered", {NEXT_ROW: self.table.id}
+            suffix = "reordered" if self.query.op in WRITE_METHODS else "unordered"
+            name, choices = f"{label}_{suffix}", {NEXT_ROW: self.table.id}
             steps.append(TransactionStep(name, arguments, statements, self.node, choices, server_choice="row order"))
         if self.can_pause():
             guard = self.emit(*guards, "require_(self._waits[W] is None)")
