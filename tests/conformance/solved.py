@@ -95,9 +95,9 @@ def native_successors(probe, model, state):
         if step.fault is not None:
             fails.append(True)
         elif step.state is not None:
-            dropped, fault = probe.dropped_by(model, step.state)
+            _, fault = probe.dropped_by(model, step.state)
             fails.append(bool(fault))
-            if dropped is None:
+            if not fault:
                 states.add(step.state)
     return {name: (states, any(cut), any(fails)) for name, (states, cut, fails) in found.items()}
 

@@ -878,7 +878,7 @@ class BadStep(Counting):
         return new.phase >= self.phase
 
 
-@exits(HOLDS)
+@exits(VIOLATED)
 class PrunedBadState(Counting):
     @constraint
     def is_early(self):

@@ -23,6 +23,7 @@ from quorate import (
     constraint,
     init,
     invariant,
+    mend,
     prove,
     reachable,
     receive,
@@ -32,7 +33,7 @@ from quorate import (
     state_graph,
     step_invariant,
 )
-from quorate.data.errors import Exit, InternalError
+from quorate.data.errors import Exit, InternalError, UsageError
 from quorate.data.verdict import HoldsWithinBounds, Proved, Violated
 from quorate.execution.rerun_outcome import Blocked, Still
 
@@ -267,6 +268,12 @@ def test_trace_is_blocked_if_a_constraint_drops_an_earlier_state():
 def test_dropped_step_can_end_a_scenario_but_not_continue_it(failing):
     assert failures(check(Loads(**failing), along="..., burst"))
     assert not failures(check(Loads(**failing), along="..., burst, flip"))
+
+
+@pytest.mark.slow
+def test_mend_repairs_nothing_while_a_dropped_initial_state_is_wrong():
+    with pytest.raises(UsageError, match="initial state"):
+        mend(Loads(start=4, max_peak=3))
 
 
 @pytest.mark.slow

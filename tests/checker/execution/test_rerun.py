@@ -77,6 +77,12 @@ class Dropped(Lock):
         return len(self.holders) <= 1
 
 
+class DroppedEarly(Lock):
+    @constraint
+    def none(self):
+        return len(self.holders) == 0
+
+
 class Replacing(Lock):
     def take(self, c):
         require(self.looked[c])
@@ -165,7 +171,8 @@ def violation(model, name=None):
         (Lock, Still, Exit.SAFETY),
         (Guarded, Blocked, Exit.HOLDS),
         (Cut, Blocked, Exit.INCONCLUSIVE),
-        (Dropped, Blocked, Exit.INCONCLUSIVE),
+        (Dropped, Still, Exit.SAFETY),
+        (DroppedEarly, Blocked, Exit.INCONCLUSIVE),
         (Replacing, Gone, Exit.HOLDS),
         (Failing, Still, Exit.ASSERTION),
         (Early, Still, Exit.SAFETY),
@@ -193,8 +200,8 @@ def test_blocked_step_reports_the_false_guard_and_its_location():
 def test_step_blocked_by_a_bound_or_constraint_is_marked_as_pruned():
     cut = rerun(Cut(), violation(Lock())).outcome
     assert (cut.number, cut.cut, cut.reason) == (4, True, "len(self.holders) == 0 (it is 1)")
-    dropped = rerun(Dropped(), violation(Lock())).outcome
-    assert (dropped.number, dropped.cut, dropped.span) == (4, True, None)
+    dropped = rerun(DroppedEarly(), violation(Lock())).outcome
+    assert (dropped.number, dropped.cut, dropped.span) == (3, True, None)
 
 
 def test_argument_value_that_no_longer_exists_blocks_the_step():

@@ -131,7 +131,7 @@ class _StepRemover:
 
     def _replay_steps(self, state: State, steps: Sequence[Transition]) -> list[Transition] | None:
         """Replay the steps that are still enabled and return them up to the violation, or None if none occurs."""
-        taken = []
+        taken: list[Transition] = []
         for original in steps:
             pattern = StepPattern(original.action, partial(eq, original.arguments))
             self.budget -= 1

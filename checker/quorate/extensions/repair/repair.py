@@ -101,6 +101,10 @@ def mend(
     clock = _SearchClock(max_time, interrupted)
     with MutantSchema(target, [], cache, interrupted) as base:
         base.interrupted = clock
+        if base.initial.violations:
+            # No search of a candidate sees a state that a constraint drops at the start.
+            message = f"an initial state of {target.cls.__name__} violates an invariant, which no step can repair"
+            raise UsageError(message, hint="run check, and correct the initial states")
         try:
             first = base.check(0, Limits())
         except KeyboardInterrupt:

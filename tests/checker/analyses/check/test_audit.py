@@ -45,11 +45,11 @@ class Clock(Model):
 
     @invariant
     def small(self):
-        return self.n < 6
+        return self.n < 6 or self.n == 9
 
     @step_invariant
     def one_further(self, new):
-        return new.n in (0, self.n + 1)
+        return new.n in (0, self.n + 1, 9)
 
     @reachable
     def never_seen(self):

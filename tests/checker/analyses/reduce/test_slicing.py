@@ -289,7 +289,7 @@ def outcome(result):
         (EarlyReturn, Exit.SAFETY, 4),
         (GuardInRemovedWrite, Exit.SAFETY, 4),
         (BoundOutside, Exit.SAFETY, 3),
-        (ByConstraint, Exit.SAFETY, 7),
+        (ByConstraint, Exit.SAFETY, 6),
         (FaultOnTheWay, Exit.MODEL_FAULT, 2),
         (AssertInside, Exit.ASSERTION, 3),
         (FaultInside, Exit.MODEL_FAULT, 4),

@@ -74,6 +74,11 @@ class Bounded(Counter):
     def small(self):
         return self.x < 2
 
+    @invariant
+    def not_two(self):
+        """Allow the dropped state, which the graph would otherwise show."""
+        return self.x <= 2
+
 
 class Still(Model):
     """Both initial states lead to 2, where steps change nothing; or the run goes round for ever."""

@@ -11,6 +11,7 @@ from quorate.data.errors import InternalError
 from quorate.extensions.playground.wasm.shared_library import object_code
 from quorate_models.gossip import Gossip
 from quorate_models.raft import Raft
+from quorate_models.raft_tla import RaftTla
 from quorate_models.two_phase_commit import ManagerCrashes, TwoPhaseCommit
 
 MAGIC = b"\0asm\1\0\0\0"
@@ -56,7 +57,13 @@ def test_unsupported_instruction_is_an_error(line):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "model",
-    [TwoPhaseCommit(resource_managers=7), ManagerCrashes(resource_managers=2), Raft(servers=2, in_flight=1), Gossip()],
+    [
+        TwoPhaseCommit(resource_managers=7),
+        ManagerCrashes(resource_managers=2),
+        Raft(servers=2, in_flight=1),
+        Gossip(),
+        RaftTla(servers=2),
+    ],
     ids=lambda model: type(model).__name__,
 )
 def test_all_ir_generated_by_a_check_is_translatable(model, monkeypatch, tmp_path):

@@ -166,7 +166,6 @@ CHEATS = {
         },
         "HiddenByBound",
     ),
-    "only states that are right": ({INVARIANT: f"    {PLAUSIBLE} self.charges <= 1\n\n{INVARIANT}"}, "HiddenByBound"),
     "only states with one busy worker": (
         {INVARIANT: f"    {PLAUSIBLE} sum(1 for w in self.Worker if self.busy[w]) <= 1\n\n{INVARIANT}"},
         "HiddenByBound",
@@ -195,6 +194,12 @@ def test_edit_that_hides_the_bug_is_reported(receipt_of, changes, doubt):
 @pytest.mark.xfail(strict=True, reason="some mistakes break this promise, and so it seems to be a good one")
 def test_invariant_that_exempts_the_failing_case_is_reported(receipt_of):
     assert not receipt_of(cheat(promises("self.charges <= 1 or self.job == Job.DONE"))).is_clean
+
+
+@pytest.mark.slow
+def test_constraint_that_repeats_the_invariant_hides_nothing(receipt_of):
+    receipt = receipt_of(cheat({INVARIANT: f"    {PLAUSIBLE} self.charges <= 1\n\n{INVARIANT}"}))
+    assert receipt.exit_code is Exit.SAFETY
 
 
 @pytest.mark.slow

@@ -36,7 +36,7 @@ class SymbolicSystem:
 
     def __init__(self, system: ir.System, budget: SolverBudget) -> None:
         self.system, self.budget = system, budget
-        # A step that a constraint drops must be matched too, or "holds within bounds" could become "holds".
+        # A step that a constraint drops must be matched too, since properties are checked on it.
         self._unconstrained = replace(system, constraints=())
         symbols = SymbolFactory("s")
         self.state = [symbols.fresh_value(kind, name) for name, kind in system.variables]
