@@ -36,7 +36,7 @@ class Correction:
     forces_restart: bool
     """True if an older search must not resume. If False, it resumes unless its resume key differs."""
     needs_revalidation: bool = False
-    """True if an older search resumes only after its states and their steps have been checked again."""
+    """True if the resume key is unchanged, but an older search must have its states and steps checked again."""
 
 
 def _has_transactions(model: Model) -> bool:

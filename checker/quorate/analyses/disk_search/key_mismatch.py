@@ -23,7 +23,9 @@ def describe_mismatch(old: dict[str, Any], wanted: dict[str, Any], *, is_before_
     corrections = missing_corrections(wanted["corrections"], old["corrections"])
     if invalidating := [correction for correction in corrections if correction.forces_restart]:
         return f"this search began before an upgrade and cannot continue: {describe_corrections(invalidating)}"
-    upgrade = describe_corrections(corrections) if corrections else None
+    # A correction that only needs revalidation changes no key, so it explains no difference.
+    causes = [correction for correction in corrections if not correction.needs_revalidation]
+    upgrade = describe_corrections(causes) if causes else None
     checked = [name for name, _ in old["properties"]]
     if checked != [name for name, _ in wanted["properties"]]:
         properties = f"the stored search checks {join_names(checked) or 'no property'}"
