@@ -5,8 +5,8 @@ import json
 import pytest
 
 from quorate import check
-from quorate.analyses.check.vacuity.vacuity import vacuous_invariants
 from quorate.analyses.suite.shipped import read_shipped_suite
+from quorate.analyses.vacuity.vacuity import vacuous_invariants
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model, installed_model_names

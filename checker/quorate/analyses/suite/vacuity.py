@@ -73,8 +73,8 @@ def _find_in_suite(
     suite: Suite, outcomes: Sequence[CheckOutcome], interrupted: Callable[[], bool]
 ) -> list[VacuousInvariant]:
     # Imported lazily because it loads the compiler.
-    from quorate.analyses.check.vacuity.compiled_invariant import compile_invariants
-    from quorate.analyses.check.vacuity.validity import check_validity
+    from quorate.analyses.vacuity.compiled_invariant import compile_invariants
+    from quorate.analyses.vacuity.validity import check_validity
 
     configurations = [
         _configure(check) for check in checks_of_correct_models(suite) if isinstance(check, PropertyCheck)
@@ -164,7 +164,7 @@ def _is_proof_at_fixed_values(outcome: CheckOutcome) -> bool:
 
 
 def _suggest_parameters(model: Model, name: str, interrupted: Callable[[], bool]) -> tuple[tuple[str, int], ...]:
-    from quorate.analyses.check.vacuity.vacuity import vacuous_invariants
+    from quorate.analyses.vacuity.vacuity import vacuous_invariants
 
     finding = vacuous_invariants(model, [name], interrupted=interrupted).get(name)
     return () if finding is None else finding.unless

@@ -24,8 +24,8 @@ from quorate import (
     step_invariant,
     within,
 )
-from quorate.analyses.check.vacuity import decide, validity
-from quorate.analyses.check.vacuity.vacuity import vacuous_invariants
+from quorate.analyses.vacuity import decide, validity
+from quorate.analyses.vacuity.vacuity import vacuous_invariants
 from quorate.data.results import CannotFail
 from quorate.language.loading.finder import find_model
 

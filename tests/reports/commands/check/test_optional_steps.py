@@ -42,7 +42,7 @@ class Interpreted(Counter):
 STEPS = {
     "quorate_reports.commands.check.command.suggest_reduce": ("small", Exit.HOLDS),
     "quorate_reports.commands.check.command.suggest_next_steps": ("small", Exit.HOLDS),
-    "quorate.analyses.check.vacuity.vacuity.vacuous_invariants": ("small", Exit.HOLDS),
+    "quorate.analyses.vacuity.vacuity.vacuous_invariants": ("small", Exit.HOLDS),
     "quorate.execution.explanation.explain_violation.condition_lines": ("tiny", Exit.SAFETY),
     "quorate_reports.diagrams.sequence.svg.sequence_to_svg": ("tiny", Exit.SAFETY),
     "quorate.search.liveness.liveness.LivenessChecker._fairness_hints": ("done", Exit.LIVENESS),

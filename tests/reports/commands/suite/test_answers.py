@@ -338,7 +338,7 @@ def test_trace_of_a_check_with_a_long_name_is_saved(run_suite):
         ("quorate.analyses.hunt.hunt.hunt", "Undecided"),
         ("quorate.analyses.prove.diagnosis.diagnose.diagnose", "Undecided"),
         ("quorate.analyses.suite.previous_version.load_old_model", "Behavior changed"),
-        ("quorate.analyses.check.vacuity.validity.check_validity", "Behavior changed"),
+        ("quorate.analyses.vacuity.validity.check_validity", "Behavior changed"),
         ("quorate_reports.diagrams.sequence.svg.sequence_to_svg", "Broken"),
         ("quorate_reports.cli.save_trace.write_user_file", "Broken"),
         ("quorate_reports.commands.suite.html.render_page", "Broken"),

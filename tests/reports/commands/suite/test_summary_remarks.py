@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.analyses.check.vacuity import decide
+from quorate.analyses.vacuity import decide
 from quorate.data.errors import Exit
 from quorate_reports.cli.app import run
 

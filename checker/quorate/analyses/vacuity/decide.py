@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from random import Random
 from typing import Any
 
-from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
+from quorate.analyses.vacuity.compiled_invariant import CompiledInvariant
 from quorate.compiler.ir_walk import read_set
 from quorate.data.property_kinds import state_count
 from quorate.execution.conditions import ConditionError, condition_holds

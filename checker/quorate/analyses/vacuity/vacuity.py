@@ -7,8 +7,8 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant, compile_invariants
-from quorate.analyses.check.vacuity.validity import check_validity
+from quorate.analyses.vacuity.compiled_invariant import CompiledInvariant, compile_invariants
+from quorate.analyses.vacuity.validity import check_validity
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.results import CannotFail, CheckResult, PropertyResults
 from quorate.execution.conditions import ConditionError, condition_holds

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant
+from quorate.analyses.vacuity.compiled_invariant import CompiledInvariant
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild, report_ready
 from quorate.smt.cache_key import solver_cache_entry
@@ -63,7 +63,7 @@ def _question(condition: CompiledInvariant) -> object:
 
 
 def _send_answers(conditions: Sequence[CompiledInvariant], pipe: Connection) -> None:
-    from quorate.analyses.check.vacuity.decide import decide_validity
+    from quorate.analyses.vacuity.decide import decide_validity
 
     report_ready(pipe)
     for answer in decide_validity(conditions):
