@@ -12,9 +12,9 @@ from pathlib import Path
 from typing import Any
 
 from quorate.analyses.check.check import check
-from quorate.analyses.check.vacuity.vacuity import larger_parameters
 from quorate.analyses.mutation.checks import CheckSetup
 from quorate.analyses.prove.prove import prove
+from quorate.analyses.vacuity.vacuity import larger_parameters
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Diagnostic, Exit, InternalError, QuorateError
 from quorate.data.proof_results import ProofResult

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import suppress
 
-from quorate.analyses.check.vacuity.compiled_invariant import CompiledInvariant, compile_invariants
-from quorate.analyses.check.vacuity.validity import check_validity
+from quorate.analyses.vacuity.compiled_invariant import CompiledInvariant, compile_invariants
+from quorate.analyses.vacuity.validity import check_validity
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.language.properties.base import Property

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from quorate.analyses.check.vacuity.vacuity import larger_parameters
+from quorate.analyses.vacuity.vacuity import larger_parameters
 from quorate.data.errors import QuorateError
 from quorate.extensions.receipt.receipt_caveats import FAULT_CAVEATS, FaultNotModeled, SizeNotRaised
 from quorate.language.declarations import Declaration, Int
