@@ -65,13 +65,13 @@ class Counter(Model):
 
     @action()
     def step(self):
-        require(self.n < 2)
+        require(self.n < 1)
         self.last = self.n
         self.n += 1
 
     @invariant
     def small(self):
-        return self.n <= 2
+        return self.n <= 1
 """
 
 
@@ -207,3 +207,21 @@ def test_check_shows_first_ten_errors_and_counts_rest(quorate):
     assert [f"missing_{number}" in stderr for number in (0, 9, 10)] == [True, True, False]
     assert "and 2 more" in stderr
     assert "missing_11" in quorate("check", "many.py", "--only-read").out
+
+
+@pytest.mark.parametrize(
+    ("body", "is_reported"), [("self.shard[n] = 1", False), ("self.assign(n)", False), ("pass", True)]
+)
+def test_a_variable_that_init_writes_is_written(quorate, tmp_path, body, is_reported):
+    """Regression: Q901 advised turning it into a Param, which cannot differ between nodes."""
+    path = tmp_path / "shards.py"
+    path.write_text(
+        "from quorate import *\n\n\nclass Shards(Model):\n"
+        "    N = Node(2)\n    shard = Map(N, Int(0, 1), init=0)\n    up = Set(N, init=set())\n\n"
+        "    def assign(self, n):\n        self.shard[n] = 1\n\n"
+        f"    @init(n=N)\n    def start(self, n):\n        {body}\n\n"
+        "    @action(n=N)\n    def serve(self, n):\n"
+        "        require(self.shard[n] == len(self.up))\n        self.up.add(n)\n"
+    )
+    outcome = quorate("check", path, "--only-read")
+    assert (outcome.code, "Q901" in outcome.out) == (Exit.HOLDS, is_reported)
