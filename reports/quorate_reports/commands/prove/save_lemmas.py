@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import hashlib
 import keyword
 import re
 import sys
@@ -20,22 +21,31 @@ if TYPE_CHECKING:
     from quorate.data.results import FoundLemma
     from quorate.language.model import Model
 
-GENERATED_PREFIX = '"""Inferred lemmas for '
-"""The start of every generated lemma file. No other file is overwritten."""
-
 
 def validate_save_path(file: Path) -> None:
-    """Raise UsageError if `file` cannot be imported, or exists and is not a generated lemma file."""
+    """Raise UsageError if `file` cannot be imported, or exists and is not exactly as `save_lemmas` wrote it."""
     if file.suffix != ".py":
         raise UsageError(f"--save needs a .py file, not {file}", hint=f"use --save {file.with_suffix('.py').name}")
     _require_importable(file)
-    if file.exists() and not file.read_text(encoding="utf-8", errors="replace").startswith(GENERATED_PREFIX):
-        raise UsageError(f"{file} already exists and is not a generated lemma file", hint="choose another name")
+    if file.exists() and not _is_unedited(file.read_bytes()):
+        message = f"{file} already exists, and was edited or is not a generated lemma file"
+        raise UsageError(message, hint="choose another name, or delete the file")
+
+
+def _with_checksum(source: bytes) -> bytes:
+    digest = hashlib.sha256(source).hexdigest()[:16]
+    return f"# `quorate prove --save` replaces this file unless it was edited. Checksum: {digest}\n".encode() + source
+
+
+def _is_unedited(content: bytes) -> bool:
+    # Git may convert the line endings.
+    content = content.replace(b"\r\n", b"\n")
+    return content == _with_checksum(content.partition(b"\n")[2])
 
 
 def save_lemmas(file: Path, model: Model, lemmas: Sequence[FoundLemma]) -> None:
     """Write lemmas to `file` as a Python module. Raises UsageError if it could not load, or the write fails."""
-    content = format_lemma_module(file.stem, model, lemmas).encode()
+    content = _with_checksum(format_lemma_module(file.stem, model, lemmas).encode())
     try:
         # The file may have been created or replaced during the proof.
         previous = file.read_bytes() if file.exists() else None
@@ -62,7 +72,7 @@ def format_lemma_module(name: str, model: Model, lemmas: Sequence[FoundLemma]) -
             text = use.sub(f"{alias}.{enum}.", text)
     usage = f"from {name} import found" if _is_identifier(name) else f"found = __import__({name!r}).found"
     lines = [
-        f"{GENERATED_PREFIX}{type(model).__name__}, written by `quorate prove`.",
+        f'"""Inferred lemmas for {type(model).__name__}, written by `quorate prove`.',
         "",
         f"To use them, add `{usage}` to the model's file and `lemmas = found` to its class.",
         '"""',

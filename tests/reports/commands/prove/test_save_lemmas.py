@@ -68,3 +68,25 @@ def test_a_file_that_python_cannot_import_is_refused(save, files):
     with pytest.raises(UsageError, match="cannot import"):
         save(*files)
     assert not Path(files[1]).exists()
+
+
+@pytest.mark.never_sampled
+@pytest.mark.parametrize(
+    "edit",
+    [
+        lambda text: text + "found.append(lemma_1)\n",
+        lambda text: text.replace("IDLE", "BUSY"),
+        lambda text: "# Reviewed\n" + text,
+        lambda text: text.partition("\n")[2],
+        lambda text: "",
+    ],
+    ids=["appended", "changed", "prepended", "no checksum", "emptied"],
+)
+def test_an_edited_file_is_never_replaced(save, edit):
+    """Regression: the first line alone marked a file as generated, so lemmas that were added by hand were lost."""
+    text = save("lock.py", "facts.py")
+    assert save("lock.py", "facts.py") == text
+    Path("facts.py").write_text(edit(text))
+    with pytest.raises(UsageError, match="edited"):
+        save("lock.py", "facts.py")
+    assert Path("facts.py").read_text() == edit(text)
