@@ -46,7 +46,7 @@ class LivenessExplanation:
 @dataclass(frozen=True)
 class LivenessOutcome:
     """The result of an attempt to prove the liveness property `name`. `proof` has its scope, fairness and other
-    assumptions. Only a property that was named (`is_goal`) counts toward the verdict of `prove`."""
+    assumptions. Only a property that was named or is violated (`is_goal`) counts toward the verdict."""
 
     name: str
     verdict: Verdict

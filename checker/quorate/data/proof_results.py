@@ -51,7 +51,7 @@ class PossibleFailure:
 
 @dataclass(frozen=True)
 class SkippedProperty:
-    """A liveness, refinement or reachability property, which `prove` has not proved and its verdict ignores."""
+    """A liveness, refinement or reachability property, which `prove` has neither proved nor seen to fail."""
 
     name: str
     kind: PropertyKind
@@ -73,7 +73,7 @@ class ProofResult(Renderable):
 
     `bounds` are the `within` conditions and constraints that the proofs assume. `possible_failures` has the
     step failures that were not excluded; the proofs then assume that no step fails. `skipped` are the properties that
-    only `check` decides. A failing step that a search finds is a violation, and the last of `properties`.
+    got only a short search. A failing step that a search finds is a violation, and the last of `properties`.
     `step_labels` has the name that reports use for each action that is a step of a database transaction.
     """
 

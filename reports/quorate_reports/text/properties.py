@@ -79,26 +79,6 @@ def vacuity_hint(vacuous: CannotFail) -> str:
     return " or ".join(f"{printable(name)}={value}" for name, value in vacuous.unless)
 
 
-def explain_vacuity(prop: PropertyResult) -> str:
-    """Return why a property other than an invariant cannot fail, and the form that was probably meant."""
-    assert prop.cannot_fail is not None
-    bounds = " within the bounds" if prop.cannot_fail.within_bounds else ""
-    match prop.cannot_fail.cause, prop.kind:
-        case "initial", "eventually":
-            return f"true in every initial state{bounds}; to check later states, use leads_to or @always_eventually"
-        case "initial", "reachable":
-            return f"true in every initial state{bounds}; describe a state that needs a step, or use @recoverable"
-        case "initial", _:
-            return f"decided in every initial state{bounds}; to check later states, wrap it in always(...)"
-        case "stuttering", _:
-            return f"no step{bounds} changes the abstract state; does the mapping omit a variable?"
-        case _, "leads_to":
-            return f"its premise never holds without its goal{bounds}; use a premise that holds before the goal does"
-        case _, "temporal":
-            return f"no state{bounds} has to wait for its goal; is a step missing that leaves the goal pending?"
-    return f"true in every reachable state{bounds}; enable a step that makes it false, or use @invariant"
-
-
 def is_proved(prop: PropertyResult) -> bool:
     """Return True if z3 proved the property by induction and the property is not vacuous."""
     is_vacuous = prop.cannot_fail is not None or isinstance(prop.verdict, Vacuous)
@@ -151,7 +131,7 @@ def _short_verdict_label(prop: PropertyResult) -> tuple[str, str]:
 def _verdict_caveat(prop: PropertyResult) -> str:
     """Return the qualification of a verdict: its fairness assumptions, or the reason why it is vacuous."""
     if prop.cannot_fail is not None and prop.cannot_fail.cause != "types":
-        return explain_vacuity(prop)
+        return prop.cannot_fail.explain(prop.kind)
     if prop.cannot_fail is not None:
         hint = vacuity_hint(prop.cannot_fail)
         return f"with these parameters; try {hint}" if hint else "with these types and parameters"

@@ -18,6 +18,7 @@ from quorate.data.reasons.advice import (
 )
 from quorate.data.reasons.inconclusive import OnlySimulated
 from quorate.data.reasons.size_advice import SizeAdvice, describe_size_advice
+from quorate.data.reasons.vacuous import NothingCanFail
 from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import (
@@ -156,7 +157,7 @@ def format_headline(result: CheckResult) -> str:
     match result.verdict:
         case Violated(trace):
             return trace_headline(trace)
-        case Vacuous(reason, is_nothing=True):
+        case Vacuous(reason, is_nothing=True) | Vacuous(reason, why=NothingCanFail()):
             return printable(reason[:1].upper() + reason[1:])
         case Vacuous():
             return _vacuous_headline(result)
@@ -242,9 +243,6 @@ def _success_headline(result: CheckResult) -> str:
     if result.along is not None and not result.properties:
         return f"These steps are possible {states}"
     applicable = [prop for prop in result.properties if prop.is_applicable]
-    if result.properties and not applicable:
-        names = join_names([printable(prop.name) for prop in result.properties])
-        return f"{names} {'is' if len(result.properties) == 1 else 'are'} not applicable with these parameters {states}"
     if result.along is not None:
         scope = f"along these steps {states}"
     elif is_bounded:

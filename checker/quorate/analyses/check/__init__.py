@@ -1,2 +1,2 @@
-"""Explicit-state model checking (`quorate check`), with optional scenarios, audits and vacuity detection. Start with
+"""Explicit-state model checking (`quorate check`), with optional scenarios and audits. Start with
 the function `check` in `check.py`."""

@@ -13,6 +13,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.runner import CheckResources, run_on_build
 from quorate.analyses.suite.step_sequence import SequenceResult
 from quorate.compiler.build import ModelBuild
+from quorate.data.reasons.vacuous import NothingCanFail
 from quorate.data.results import CheckResult
 from quorate.data.trace import violation_name
 from quorate.data.verdict import Inconclusive, Vacuous, Violated
@@ -136,7 +137,8 @@ def _observe(result: CheckResult, fingerprint: Hashable) -> CheckObservation:
         failure = verdict.trace.property or verdict.trace.kind
         if fault is not None:
             failure = f"{fault.transaction or fault.action}: {fault.kind}"
-    elif isinstance(verdict, Vacuous):
+    # Properties that cannot fail are measured like any other weak ones, by the mutants that survive them.
+    elif isinstance(verdict, Vacuous) and not isinstance(verdict.why, NothingCanFail):
         failure = f"vacuous: {', '.join(item.name for item in result.properties if isinstance(item.verdict, Vacuous))}"
     stopped = verdict.reason if isinstance(verdict, Inconclusive) else ""
     return CheckObservation(verdict.name, failure, stopped, fingerprint, result.states.generated, result)

@@ -107,7 +107,7 @@ def _mark_instance_lemmas(result: ProofResult, model: Model, required: Sequence[
     return replace(result, lemmas=lemmas)
 
 
-def step_failure_result(goals: Sequence[Property], build: ModelBuild, trace: Trace) -> ProofResult:
+def step_failure_result(goals: Sequence[Property | PropertyResult], build: ModelBuild, trace: Trace) -> ProofResult:
     """Return the result for a model in which a step fails: a violation and no proofs."""
     unproved = Proof("unknown", why=ReachableFailure())
     results = [PropertyResult(p.name, p.kind, Inconclusive(ReachableFailure()), p.doc, proof=unproved) for p in goals]

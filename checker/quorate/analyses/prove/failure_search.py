@@ -4,21 +4,54 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
 
+from quorate.analyses.prove.assembly import step_failure_result
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.small_instance_check import MAX_INCREASE, MAX_INSTANCE_STATES
 from quorate.analyses.prove.reachability import StateSpaceCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
-from quorate.data.proof_results import PossibleFailure
+from quorate.data.proof_results import PossibleFailure, ProofResult
+from quorate.data.reasons.unproved import StepMayFail
 from quorate.data.trace import Trace
+from quorate.data.verdict import Inconclusive, Violated
 from quorate.host.deadline import Deadline
 from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.types import NetworkType
+from quorate.search.exploration import Exploration
+from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.options import SearchOptions
 from quorate.search.verdicts import is_network_full
 
 MAX_SEARCHES = 8
 """The maximum number of parameter combinations to search in addition to the given one."""
+MAX_CONFIRMING_STATES = 10_000_000
+"""The limit of the search on which a verdict depends."""
+
+
+def require_no_failure(result: ProofResult, build: ModelBuild, deadline: Deadline) -> ProofResult:
+    """Let a proof that assumes that no step fails pass only if a finished search confirms that for `build`.
+
+    A capacity is exempt: like a bound, it is a scope that the verdict states.
+    """
+    if all(failure.kind == "capacity" for failure in result.possible_failures):
+        return result
+    if (seconds := deadline.seconds_left) > 0:
+        options = SearchOptions(
+            Limits(MAX_CONFIRMING_STATES, None, seconds, default_memory_limit()),
+            deadline.interrupted,
+            symmetry=True,
+            with_advice=False,
+        )
+        with suppress(LoadError), Exploration(build.without_history().for_safety(()), (), options) as run:
+            verdict = run.result().verdict
+            if isinstance(verdict, Violated):
+                return replace(step_failure_result(result.properties, build, verdict.trace), skipped=result.skipped)
+            if not isinstance(verdict, Inconclusive):
+                return result
+    return replace(result, verdict=Inconclusive(StepMayFail()))
 
 
 def find_step_failure(

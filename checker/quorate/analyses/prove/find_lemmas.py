@@ -14,6 +14,7 @@ from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.prove import prove
 from quorate.analyses.prove.reachability import StateSpaceCache
+from quorate.analyses.prove.skipped import search_skipped, with_failed_properties
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import NothingCheckedError
 from quorate.data.proof_results import ProofResult
@@ -34,7 +35,8 @@ class LemmaSearch:
     """The result of `find_lemmas`.
 
     If `found` is True, `lemmas` is an irredundant set of lemmas that proves the properties, and `proof` is the proof.
-    Otherwise `reason` explains why; if a step fails, `proof` holds that violation. Of the `candidates` tried,
+    Otherwise `reason` explains why; if a step may fail or the proof is vacuous, `proof` has that verdict.
+    Of the `candidates` tried,
     `survived` held in all sampled states and `inductive` were jointly inductive, after `rounds` counterexamples to
     induction were examined. `seconds` is the elapsed time.
     """
@@ -94,8 +96,12 @@ def find_lemmas(
             build, properties=names, lemmas=inference.lemmas, without=others, for_any=for_any, max_time=remaining,
             explore_time=1.0, diagnosis_time=0, generalize=False, interrupted=stopped,
         )  # fmt: skip
-    proof = dataclasses.replace(proof, skipped=skipped_properties(build.model, properties))
-    found = isinstance(proof.verdict, Proved)
+        found = isinstance(proof.verdict, Proved)
+        proof = dataclasses.replace(proof, skipped=skipped_properties(build.model, properties))
+        if found:
+            proof = with_failed_properties(proof, search_skipped(proof, build, effort.deadline), build)
+    # If every goal is proved, the verdict has a cause that no lemma search can explain.
+    is_final = all(isinstance(item.verdict, Proved) for item in proof.properties)
     has_failure = any(result.kind == "fault" for result in proof.properties)
     return LemmaSearch(
         found,
@@ -106,5 +112,5 @@ def find_lemmas(
         effort.stats.ctis,
         time.perf_counter() - started,
         None if found else inference.failure or LemmasUnconfirmed(),
-        proof if found or has_failure else None,
+        proof if found or is_final or has_failure else None,
     )

@@ -10,11 +10,10 @@ from quorate.analyses.prove.prove import prove_with_defaults
 from quorate.analyses.suite.checks import ProofCheck
 from quorate.analyses.suite.outcome import CheckOutcome, build_outcome
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import Exit
 from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
 from quorate.data.trace import violation_name
-from quorate.data.verdict import Inconclusive, Vacuous, Violated
+from quorate.data.verdict import Vacuous, Violated
 from quorate.language.inspection.scope_limits import instance_scope
 from quorate.language.model import Model
 
@@ -50,7 +49,7 @@ def run_proof(
             # A false lemma is already an unexpected result, unless the check expects a failure.
             stops_at_false_lemma=fail_fast and check.verdict in (None, "proved"),
         )
-        return _require_failure_search(build_outcome(check, result))
+        return build_outcome(check, result)
 
     general = attempt(check)
     assert general.proof is not None
@@ -69,16 +68,6 @@ def run_proof(
             warning = f"{check.label} passes only at its defaults ({_format_values(defaults)}): {failure}"
             return replace(fixed, warning=warning)
     return general
-
-
-def _require_failure_search(outcome: CheckOutcome) -> CheckOutcome:
-    """Make a passing proof inconclusive if it assumes that no step fails, and had no time to look for one that does."""
-    proof = outcome.proof
-    assert proof is not None
-    if outcome.problems or outcome.exit_code != Exit.HOLDS or not (proof.cut_short and proof.possible_failures):
-        return outcome
-    problem = "the proof assumes that no step fails, but the search for a failing step was cut short"
-    return replace(outcome, verdict=Inconclusive.name, exit_code=Exit.INCONCLUSIVE, problems=(problem,))
 
 
 def _failure_at_other_values(result: ProofResult, model: Model, omitted: Sequence[str]) -> str | None:

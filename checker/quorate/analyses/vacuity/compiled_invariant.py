@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from quorate.compiler import ir
+from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_conditions
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -19,6 +20,15 @@ class CompiledInvariant:
     invariant: Property
     system: ir.System
     compiled: ir.PropertyIR
+
+
+def invariants_of_build(build: ModelBuild, invariants: Sequence[Property]) -> list[CompiledInvariant]:
+    """Return invariants with the IR of a build, even if an action does not compile. Raises LoadError."""
+    if build.fallback(invariants) is not None:
+        return compile_invariants(build.model, invariants)
+    system = build.system(invariants)
+    compiled = {prop.name: prop for prop in system.properties}
+    return [CompiledInvariant(build.model, prop, system, compiled[prop.name]) for prop in invariants]
 
 
 def compile_invariants(model: Model, invariants: Sequence[Property]) -> list[CompiledInvariant]:

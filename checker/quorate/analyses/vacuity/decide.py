@@ -7,7 +7,8 @@ Random states refute most conditions. z3 decides the rest, and only its `unsat` 
 from __future__ import annotations
 
 import functools
-from collections.abc import Iterator, Sequence
+import itertools
+from collections.abc import Callable, Iterator, Sequence
 from random import Random
 from typing import Any
 
@@ -30,9 +31,7 @@ def decide_validity(conditions: Sequence[CompiledInvariant]) -> Iterator[tuple[i
     """Yield (index, is valid) for each condition that can be decided, starting with those that sampling refutes."""
     unrefuted = []
     for index, condition in enumerate(conditions):
-        kinds = [condition.system.variables[variable][1] for variable in read_set(condition.compiled)]
-        # The SMT encoding covers only a finite part of an unbounded type.
-        if any(has_unbounded_int(kind) or version_types(kind) for kind in kinds):
+        if not is_decidable(condition):
             continue
         if any(_is_violated(condition, states) for states in _random_valuations(condition)):
             yield index, False
@@ -41,6 +40,23 @@ def decide_validity(conditions: Sequence[CompiledInvariant]) -> Iterator[tuple[i
     for index in unrefuted:
         if (is_valid := _decide_with_z3(conditions[index])) is not None:
             yield index, is_valid
+
+
+def is_decidable(condition: CompiledInvariant) -> bool:
+    """Return False if a condition reads an unbounded type, of which the SMT encoding covers only a finite part."""
+    kinds = [condition.system.variables[variable][1] for variable in read_set(condition.compiled)]
+    return not any(has_unbounded_int(kind) or version_types(kind) for kind in kinds)
+
+
+def is_any_refuted(conditions: Sequence[CompiledInvariant], stopped: Callable[[], bool]) -> bool:
+    """Return True at the first random state that violates a condition. `decide_validity` draws the same states."""
+    for samples in itertools.zip_longest(*map(_random_valuations, conditions)):
+        for condition, states in zip(conditions, samples, strict=True):
+            if states is not None and _is_violated(condition, states):
+                return True
+        if stopped():
+            break
+    return False
 
 
 def _random_valuations(condition: CompiledInvariant) -> Iterator[list[dict[int, Any]]]:
@@ -55,7 +71,7 @@ def _arity(condition: CompiledInvariant) -> int:
     return state_count(condition.invariant.kind)
 
 
-@functools.cache
+@functools.lru_cache(maxsize=1)
 def _filler_values(kinds: tuple[Type, ...]) -> tuple[Any, ...]:
     """Return an arbitrary value of each type, to fill in the variables that a condition does not read."""
     random = Random(0)

@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from quorate.analyses.vacuity.compiled_invariant import CompiledInvariant, compile_invariants
+from quorate.analyses.vacuity.compiled_invariant import CompiledInvariant, compile_invariants, invariants_of_build
 from quorate.analyses.vacuity.validity import check_validity
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.results import CannotFail, CheckResult, PropertyResults
@@ -39,15 +39,19 @@ def vacuous_invariants(
     Raises LoadError and ParameterError as `check` does.
     """
     build = as_build(model, cache_dir)
-    chosen = select_properties(build.model, properties)
-    system = build.system(chosen)
-    compiled = {prop.name: prop for prop in system.properties}
-    invariants = [prop for prop in chosen if prop.is_any_invariant]
-    conditions = [CompiledInvariant(build.model, prop, system, compiled[prop.name]) for prop in invariants]
+    invariants = [prop for prop in select_properties(build.model, properties) if prop.is_any_invariant]
+    conditions = invariants_of_build(build, invariants)
     answers = check_validity(conditions, build.cache_dir, interrupted)
     vacuous = [prop.name for prop, is_valid in zip(invariants, answers, strict=True) if is_valid]
-    if not vacuous or not suggest:
-        return dict.fromkeys(vacuous, CannotFail())
+    return with_larger_parameters(build, vacuous, interrupted) if suggest else dict.fromkeys(vacuous, CannotFail())
+
+
+def with_larger_parameters(
+    build: ModelBuild, vacuous: Sequence[str], interrupted: Callable[[], bool]
+) -> dict[str, CannotFail]:
+    """Return the finding for each of these vacuous invariants, with the parameter values at which it could fail."""
+    if not vacuous:
+        return {}
     variants = [(values, c) for values in larger_parameters(build.model) for c in _compile_at(build, values, vacuous)]
     answers = check_validity([condition for _, condition in variants], build.cache_dir, interrupted)
     can_fail_with: dict[str, list[tuple[str, int]]] = {name: [] for name in vacuous}
@@ -64,13 +68,20 @@ def with_vacuity(result: CheckResult, vacuous: Mapping[str, CannotFail]) -> Chec
 
 
 def flag_initial_witnesses(result: CheckResult, model: Model, properties: Sequence[Property]) -> CheckResult:
-    """Return the result with `cannot_fail` set on the `@reachable` properties that every initial state satisfies."""
-    if count_initial_choices(model) > MAX_INITIAL_CHOICES:
+    """Return the result with `cannot_fail` set on the `@reachable` properties that every initial state satisfies, and
+    on such `@eventually` properties, for which a search along a scenario does not decide this."""
+    witnessed = {
+        item.name
+        for item in result.properties
+        if item.witness is not None and len(item.witness) == 1 and item.is_applicable
+    }
+    if result and result.along is not None:
+        witnessed |= {item.name for item in result.properties if item.kind == "eventually"}
+    if not witnessed or count_initial_choices(model) > MAX_INITIAL_CHOICES:
         return result
     steps = list(model._interpreter.initial_transitions())
     views = [model._interpreter.at(step.state) for step in steps if step.state is not None]
     finding = CannotFail(cause="initial", within_bounds=any(step.cut for step in steps))
-    witnessed = {item.name for item in result.properties if item.witness is not None and item.is_applicable}
     for prop in properties:
         with suppress(ConditionError):
             if prop.name in witnessed and all(condition_holds(prop, view) for view in views):

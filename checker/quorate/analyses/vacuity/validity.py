@@ -19,20 +19,25 @@ MAX_CPU_SECONDS = 4.0
 
 
 def check_validity(
-    conditions: Sequence[CompiledInvariant], cache_dir: Path, interrupted: Callable[[], bool]
+    conditions: Sequence[CompiledInvariant],
+    cache_dir: Path,
+    interrupted: Callable[[], bool],
+    cpu_seconds: float | None = None,
 ) -> list[bool | None]:
     """Return for each condition True if it is valid, False if CPython confirmed a violation, and None if undecided.
 
     The work is done in a child process, which keeps z3 out of this one, and is cached by the IR of the conditions.
+    `cpu_seconds` replaces `MAX_CPU_SECONDS`.
     """
     answers: list[bool | None] = [None] * len(conditions)
     if not conditions:
         return answers
-    entry = solver_cache_entry(cache_dir, "validity", *map(_question, conditions))
+    entry = solver_cache_entry(cache_dir, "validity", cpu_seconds, *map(_question, conditions))
     cached: list[bool | None] | None = entry.read_json()
     if cached is not None:
         return cached
     with SupervisedChild(_send_answers, conditions) as child:
+        child.set_time_limit(cpu_seconds or MAX_CPU_SECONDS, cpu_time=True)
         for index, answer in _receive_answers(child, interrupted):
             answers[index] = answer
     if not interrupted():
@@ -42,7 +47,6 @@ def check_validity(
 
 def _receive_answers(child: SupervisedChild, interrupted: Callable[[], bool]) -> Iterator[tuple[int, bool]]:
     """Yield the child's answers until it exits, exceeds its CPU time or is interrupted."""
-    child.set_time_limit(MAX_CPU_SECONDS, cpu_time=True)
     while not interrupted():
         try:
             message = child.receive(0.05)

@@ -88,6 +88,10 @@ class ReachableFailure(Fieldless):
     """A reachable runtime error. It prevents a proof, because induction covers only steps that raise no error."""
 
 
+class StepMayFail(Fieldless):
+    """A proof's assumption that no step fails, which no finished search has confirmed at the given parameters."""
+
+
 class HistoryMayFail(Fieldless):
     """A possible runtime error in a history update, which would hide executions from the induction."""
 
@@ -140,6 +144,7 @@ UnprovedReason: TypeAlias = (
     | UsesFalseLemma
     | BaseCaseFails
     | ReachableFailure
+    | StepMayFail
     | HistoryMayFail
     | NotInductive
     | ProvedForInstance
@@ -185,6 +190,11 @@ def describe_reason(reason: UnprovedReason) -> str:
             return "the base case fails: the property is violated in or shortly after an initial state"
         case ReachableFailure():
             return "a step fails"
+        case StepMayFail():
+            return (
+                "the proof assumes that no step fails, and no search could confirm that at these parameters; "
+                "add a lemma that excludes the failure, or use smaller parameters"
+            )
         case HistoryMayFail():
             return "inductive, but a proof with history variables must also show that no history update fails"
         case NotInductive(action):

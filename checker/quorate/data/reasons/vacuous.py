@@ -39,6 +39,13 @@ class ActionsProvedDead:
     actions: tuple[str, ...]
 
 
+@dataclass(frozen=True)
+class NothingCanFail:
+    """A check whose properties all pass vacuously. `causes` pairs the name of each with the cause and its remedy."""
+
+    causes: tuple[tuple[str, str], ...]
+
+
 # -- nothing was checked
 
 
@@ -100,6 +107,7 @@ VacuityReason: TypeAlias = (
     | PremiseNeverTrue
     | PremiseNotReached
     | ActionsProvedDead
+    | NothingCanFail
     | NoVerdicts
     | NoInitialState
     | NoEnabledStep
@@ -113,7 +121,8 @@ VacuityReason: TypeAlias = (
 
 
 def is_fully_vacuous(reason: VacuityReason) -> bool:
-    return not isinstance(reason, NeverReached | PremiseNeverTrue | PremiseNotReached | ActionsProvedDead)
+    partly = NeverReached | PremiseNeverTrue | PremiseNotReached | ActionsProvedDead | NothingCanFail
+    return not isinstance(reason, partly)
 
 
 def describe_reason(reason: VacuityReason) -> str:
@@ -126,6 +135,12 @@ def describe_reason(reason: VacuityReason) -> str:
             return f"the proof is vacuous: {condition} is never true in the instances that were searched"
         case ActionsProvedDead(actions):
             return f"the proof is vacuous: {join_names(actions)} can never be taken"
+        case NothingCanFail(causes):
+            names: dict[str, list[str]] = {}
+            for name, cause in causes:
+                names.setdefault(cause, []).append(name)
+            findings = (f"{join_names(group)} cannot fail ({cause})" for cause, group in names.items())
+            return f"the check is vacuous: {'; '.join(findings)}"
         case NoVerdicts():
             return NOTHING_CHECKED
         case NoInitialState():

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
 from quorate.data.reasons.size_advice import MAX_SUGGESTIONS, SizeAdvice
+from quorate.data.reasons.vacuous import NothingCanFail
 from quorate.data.results import CheckResult
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Inconclusive, Vacuous, Violated, run_to_bound
@@ -61,6 +62,9 @@ def suggest_next_steps(
     match result.verdict:
         case Violated():
             return suggest_show(files)
+        case Vacuous(why=NothingCanFail()):
+            can_enlarge = any(prop.cannot_fail and prop.cannot_fail.unless for prop in result.properties)
+            return _suggest_larger_check(model, result, options) if can_enlarge else []
         case Vacuous():
             return [suggest_explore(options.model)]
         case Inconclusive(_, cause):

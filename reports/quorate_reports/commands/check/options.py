@@ -89,7 +89,7 @@ class CheckOptions:
         group=LIMITS,
     )
     no_z3: bool = option(
-        "--no-z3", "Do not use z3 to prove invariants or detect vacuous ones.", default=False, group=ENGINE
+        "--no-z3", "Do not use z3 to prove invariants or label vacuous ones.", default=False, group=ENGINE
     )
     no_symmetry: bool = option("--no-symmetry", "Disable symmetry reduction.", default=False, group=ENGINE)
     reduce: bool = option(

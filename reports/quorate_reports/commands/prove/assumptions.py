@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from quorate.data.errors import Span, join_names
+from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofBound, ProofResult, SkippedProperty
 from quorate.data.proof_scope import ProofScope
 from quorate_reports.commands.prove.validation import validation_remarks
@@ -32,6 +33,11 @@ def write_assumptions(page: TextPage, result: ProofResult, *, verbose: bool = Fa
     lines = (*_scope_lines(result.scope), *_bound_lines(result.bounds), *_failure_lines(result))
     for line in (*lines, *proof_remarks(result, verbose=verbose), *skipped_property_lines(result.skipped)):
         page.line(printable(line), indent=2, hang=2)
+
+
+def format_skipped_count(result: ProofResult) -> str:
+    """Return the end of a passing headline, which counts the properties that the proof does not cover."""
+    return f"; {pluralize(len(result.skipped), 'property', 'properties')} skipped" if result.skipped else ""
 
 
 def skipped_property_lines(skipped: Sequence[SkippedProperty]) -> list[str]:

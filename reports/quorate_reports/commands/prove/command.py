@@ -72,10 +72,10 @@ class ProveOptions:
     after inference take extra time. If the proof is still incomplete, the counterexample to induction is saved with its
     diagram.
 
-    Liveness properties are proved under the model's fairness. They get a brief attempt and do not affect the exit code,
-    unless --only names them.
+    Liveness properties are proved under the model's fairness. They get a brief attempt, unless --only names them. A
+    property that is skipped gets a short search, and changes the exit code only if it fails there.
 
-    Exit code: 0 proved, 10 nothing to prove, 12 violated, 13 liveness, 14 assertion, 20 not proved, 75 runtime error in
+    Exit code: 0 proved, 10 vacuous, 12 violated, 13 liveness, 14 assertion, 20 not proved, 75 runtime error in
     the model, 150 load error, 151 bad parameter, 2 usage, 255 internal.
     """
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from quorate.data.errors import Exit
 from quorate.data.nouns import pluralize
 from quorate.host.files import portable_path
-from quorate_reports.commands.prove.assumptions import write_assumptions
+from quorate_reports.commands.prove.assumptions import format_skipped_count, write_assumptions
 from quorate_reports.commands.prove.text import write_proof_body, write_proof_headline
 from quorate_reports.formats.proof_json import lemma_to_data, proof_result_to_data
 from quorate_reports.text.console import DIM, GOOD, WARN, TextPage
@@ -49,13 +49,14 @@ def write_lemma_search(
         page.blank()
         write_saved_files(page, files)
     page.blank()
-    if search.found:
-        caveat = format_assumptions(item.proof for item in search.proof.properties) if search.proof is not None else ""
+    if search.found and search.proof:
+        caveat = format_assumptions(item.proof for item in search.proof.properties) + format_skipped_count(search.proof)
         text = f"{pluralize(len(search.lemmas), 'lemma')} with which the properties are proved{caveat}"
         page.line(("found", GOOD), f": {text}; {format_duration(search.seconds)}")
     elif search.proof is not None:
         write_proof_headline(page, search.proof)
-        page.line(format_setup(search.proof.parameters, search.proof.failing), indent=2)
+        if search.proof.parameters:
+            page.line(format_setup(search.proof.parameters, search.proof.failing), indent=2)
     else:
         page.line(("not found", WARN), f": {printable(search.reason)}; {format_duration(search.seconds)}")
     write_warnings(page, () if search.proof is None else search.proof.warnings)

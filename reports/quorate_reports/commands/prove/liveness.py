@@ -9,13 +9,13 @@ from quorate.data.errors import join_names
 from quorate.data.liveness_proof import LivenessExplanation, LivenessOutcome, SettledVariable
 from quorate.data.proof_scope import ProofScope
 from quorate.data.reasons.liveness import OutsideLivenessRule, describe_obstacle
-from quorate.data.verdict import Inconclusive, Proved, Vacuous, Violated
-from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
+from quorate.data.verdict import Inconclusive, Proved, Vacuous
+from quorate_reports.text.console import DIM, GOOD, WARN, TextPage
 from quorate_reports.text.proof_scope import format_full_scope
-from quorate_reports.text.properties import DELIVERY_NOTE, explain_vacuity
+from quorate_reports.text.properties import DELIVERY_NOTE
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import format_assumptions, format_fairness, format_setup, trace_headline
+from quorate_reports.text.wording import format_assumptions, format_fairness, format_setup
 
 TREND_PHRASES = {
     "grows": ("only grows, so it stops changing", "only grow, so they stop changing"),
@@ -57,8 +57,8 @@ def _write_proved(page: TextPage, outcome: LivenessOutcome) -> None:
         page.line("The goal then holds." if explanation.settled else "The invariants imply the goal.", indent=4)
     if outcome.assumes_delivery:
         page.line(f"{DELIVERY_NOTE}.", indent=2, hang=2)
-    if explanation.vacuous is not None:
-        remark = f"{name} cannot fail in the instances that were searched: {explain_vacuity(explanation.vacuous)}."
+    if (item := explanation.vacuous) is not None and item.cannot_fail is not None:
+        remark = f"{name} cannot fail in the instances that were searched: {item.cannot_fail.explain(item.kind)}."
         page.line((remark, WARN), indent=2, hang=2)
 
 
@@ -82,11 +82,7 @@ def _write_other_verdict(page: TextPage, outcome: LivenessOutcome) -> None:
     name = printable(outcome.name)
     verdict = outcome.verdict
     page.blank()
-    if isinstance(verdict, Violated):
-        page.line((trace_headline(verdict.trace), BAD), indent=2, hang=2)
-        setup = f" {format_setup(verdict.trace.parameters)}" if verdict.trace.parameters else ""
-        page.line(f"The exit code ignores this. `--only {name}` shows the counterexample{setup}.", indent=2, hang=2)
-    elif isinstance(verdict, Inconclusive | Vacuous):
+    if isinstance(verdict, Inconclusive | Vacuous):
         page.line((f"{name} (liveness) is not proved", WARN), f": {printable(verdict.reason)}", indent=2, hang=2)
         if not isinstance(verdict.why, OutsideLivenessRule):
             page.line((f"`--only {name}` tries harder, and explains the result.", DIM), indent=2)

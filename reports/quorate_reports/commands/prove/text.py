@@ -21,6 +21,8 @@ from quorate.data.reasons.parameterized import (
     describe_failure,
     describe_proof_gap,
 )
+from quorate.data.reasons.unproved import StepMayFail
+from quorate.data.reasons.vacuous import NeverReached, PremiseNeverTrue
 from quorate.data.results import PropertyResult, PropertyResults
 from quorate.data.verdict import (
     Holds,
@@ -33,7 +35,7 @@ from quorate.data.verdict import (
     Vacuous,
     Violated,
 )
-from quorate_reports.commands.prove.assumptions import write_assumptions
+from quorate_reports.commands.prove.assumptions import format_skipped_count, write_assumptions
 from quorate_reports.commands.prove.diagnosis import describe_complete_search, write_diagnosis
 from quorate_reports.commands.prove.liveness import write_liveness
 from quorate_reports.commands.prove.next_steps import write_blockers, write_false_elsewhere, write_missing_lemma
@@ -184,16 +186,22 @@ def proof_headline(result: ProofResult) -> str:
     match result.verdict:
         case Violated(trace):
             return trace_headline(trace)
+        case Inconclusive(reason, why=StepMayFail()):
+            return f"Not proved: {reason}"
         case Inconclusive(reason):
             unproved = [printable(item.name) for item in result.properties if not isinstance(item.verdict, Proved)]
             if not unproved:
                 return printable(reason[:1].upper() + reason[1:] if result.scope.capped else reason)
             ratio = f", {len(unproved)} of {len(result.properties)}" if len(unproved) < len(result.properties) else ""
             return f"Not proved{ratio}: {join_names(unproved)}"
+        case Vacuous(reason, why=NeverReached() | PremiseNeverTrue()):
+            names = [item.name for item in result.properties if item.verdict == result.verdict]
+            return printable(f"{join_names(names)} {'is' if len(names) == 1 else 'are'} vacuous: {reason}")
         case Vacuous(reason):
             return printable(reason[:1].upper() + reason[1:])
         case Proved() | Holds() | HoldsWithinBounds():
-            return _proved_headline(result) + format_assumptions(item.proof for item in result.properties)
+            assumptions = format_assumptions(item.proof for item in result.properties)
+            return _proved_headline(result) + assumptions + format_skipped_count(result)
 
 
 def _proved_headline(result: ProofResult) -> str:
@@ -364,6 +372,8 @@ def _write_proof_table(page: TextPage, result: ProofResult) -> None:
         status = (proof_label(proof), proof_style(proof))
         if item.name in not_general and _has_proof(item):
             status = ("this size only", WARN)
+        if result.omits_losses and item in result.lemmas and proof.status == "inductive":
+            status = (f"{status[0]} without losses", status[1])
         rows.append([name, status, format_duration(proof.seconds), _format_dependencies(proof, numbers)])
     page.table(["    property", "proof", "time", "depends on"], rows, indent=1, align="llr")
 

@@ -37,14 +37,16 @@ def add_liveness(
 ) -> ProofResult:
     """Add liveness results to those of the invariants. `free` names the parameters that the proofs tried to free.
 
-    Results that are not goals change nothing else, except that a proved property is no longer `skipped`.
+    A violated property counts as a goal. Other results that are not goals change nothing else, except that a proved
+    property is no longer `skipped`.
     """
-    proved = {result.property.name for result in results if isinstance(result.property.verdict, Proved)}
+    goals = [result for result in results if are_goals or isinstance(result.property.verdict, Violated)]
+    decided = {result.property.name for result in results if isinstance(result.property.verdict, Proved | Violated)}
     # The instances of a quantified property are named `served(c1)`.
-    skipped = tuple(prop for prop in safety.skipped if proved.isdisjoint((prop.name, prop.name.partition("(")[0])))
-    outcomes = tuple(result.outcome(is_goal=are_goals) for result in results)
+    skipped = tuple(prop for prop in safety.skipped if decided.isdisjoint((prop.name, prop.name.partition("(")[0])))
+    outcomes = tuple(result.outcome(is_goal=result in goals) for result in results)
     merged = dataclasses.replace(safety, liveness=outcomes, skipped=skipped)
-    return _with_goals(merged, results, model, free) if are_goals else merged
+    return _with_goals(merged, goals, model, free) if goals else merged
 
 
 def _with_goals(safety: ProofResult, goals: Sequence[LivenessResult], model: Model, free: Sequence[str]) -> ProofResult:

@@ -33,7 +33,7 @@ class LivenessRequest:
     """The `claims` to try, on a `build` without history variables, as a search checks them.
 
     `properties` names the remaining goals. If it is None, no property was named: the claims then share a work budget
-    of `seconds`, and do not affect the verdict. `without` names the invariants to leave out.
+    of `seconds`, and affect the verdict only if they are violated. `without` names the invariants to leave out.
     """
 
     build: ModelBuild

@@ -46,7 +46,7 @@ class LivenessSolver(ParameterizedSolver):
     ) -> None:
         _refuse_unsupported_model(build.model)
         conditions = [claim.goal] if claim.premise is None else [claim.goal, claim.premise]
-        atoms = [_as_invariant(build.model, claim, condition) for condition in conditions]
+        atoms = [as_invariant(build.model, claim, condition) for condition in conditions]
         super().__init__(build, [*invariants, *atoms], free)
         # A safety proof may ignore these guards. Here they decide whether a run is cut off.
         self.network_limits = {}
@@ -144,7 +144,7 @@ def _refuse_unsupported_model(model: Model) -> None:
             raise CannotEncode(f"the history variable {name} would count as a change of state")
 
 
-def _as_invariant(model: Model, claim: LivenessClaim, condition: Predicate) -> Property:
+def as_invariant(model: Model, claim: LivenessClaim, condition: Predicate) -> Property:
     """Return a state property for a condition of the claim. A quantified one becomes `all(condition(...) for ...)`."""
     if not claim.prop.each:
         return Property("invariant", condition, given=f"{condition.__name__} of {claim.name}")
