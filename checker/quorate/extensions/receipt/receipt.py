@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -19,9 +20,10 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Diagnostic, Exit, InternalError, QuorateError
 from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.coverage_warnings import ConstantVariable
+from quorate.data.reasons.vacuous import NothingCanFail
 from quorate.data.results import ActionCoverage, CheckResult
 from quorate.data.trace import TEMPORAL_KINDS, Trace
-from quorate.data.verdict import Inconclusive, Proved, Vacuous, Violated, exit_code
+from quorate.data.verdict import Inconclusive, Proved, Vacuous, Violated, exit_code, worst_verdict
 from quorate.extensions.receipt.bound_sensitivity import find_hidden_violation
 from quorate.extensions.receipt.code_evidence import ConformanceEvidence, audit_tests, describe_test_scope
 from quorate.extensions.receipt.file_digests import digest_files, model_source_files
@@ -87,6 +89,11 @@ def build_receipt(
     with ModelBuild(model, setup.cache_dir) as build:
         on_progress("exploring the state space")
         result = check(build, strategy="exact", interrupted=interrupted)
+        verdict = result.verdict
+        vacuity = verdict.reason if isinstance(verdict, Vacuous) and isinstance(verdict.why, NothingCanFail) else None
+        if vacuity is not None:
+            # The later stages find the cause, and violations at the sizes where a property can fail.
+            result = replace(result, verdict=worst_verdict(tuple(item.verdict for item in result.properties)))
         builder = _ReceiptBuilder(setup, result)
         builder.findings += _findings_from_check(model, result)
         if not builder.findings and model._meta.model_lemmas():
@@ -95,6 +102,8 @@ def build_receipt(
         if not builder.findings:
             on_progress("checking beyond the bounds")
             builder.check_beyond_bounds(build, interrupted)
+        if not builder.findings and vacuity is not None:
+            builder.findings.append(CheckUndecided(vacuity))
         if not builder.findings:
             on_progress("checking mutants")
             builder.check_mutants(build, workers or default_workers(), Deadline(seconds, interrupted))
