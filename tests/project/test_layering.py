@@ -46,7 +46,9 @@ FLOORS = {
         "extensions",
     ],
     "quorate.analyses": [
-        *("compatibility", "simulate", "diff", "reduce", "disk_search", "cover", "prove", "check", "hunt", "suite"),
+        *("compatibility", "simulate", "diff", "reduce", "disk_search", "cover", "vacuity", "prove", "check"),
+        "hunt",
+        "suite",
         "show",
         "mutation",
     ],
@@ -340,13 +342,13 @@ def test_the_architecture_page_lists_the_enforced_order(repository):
 
 
 def test_analysis_and_command_folders_have_matching_names(repository):
-    """Only `explore` and `new` have no analysis of their own, and only four shared packages have no command."""
+    """Only `explore` and `new` have no analysis of their own, and only five shared packages have no command."""
     analyses, commands = (
         {path.name for path in (repository / root).iterdir() if (path / "__init__.py").is_file()}
         for root in ("checker/quorate/analyses", "reports/quorate_reports/commands")
     )
     assert commands - analyses == {"explore", "new"}
-    assert analyses - commands == {"compatibility", "cover", "reduce", "hunt"}
+    assert analyses - commands == {"compatibility", "cover", "reduce", "hunt", "vacuity"}
 
 
 def test_test_folders_mirror_source_folders(repository):

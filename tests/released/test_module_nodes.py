@@ -51,9 +51,14 @@ def restore_bugs(file):
 
 
 def test_the_baseline_of_1_3_passes_without_a_lost_claim(quorate, enter):
+    """The invariant of `Counters` cannot fail on three servers, so that check is now vacuous."""
     enter(OF_1_3)
     outcome = quorate("test", "--workers", 1)
-    assert outcome.code == 0, outcome.out
+    report = json.loads(quorate("test", "--workers", 1, "--format", "json").out)
+    assert [(check["model"], check["verdict"]) for check in report["checks"] if check["exit_code"]] == [
+        ("shop.py:Counters", "vacuous")
+    ]
+    assert not report["lost_claims"]
     assert "proved for any number of candidates with 3 servers" in outcome.out
 
 

@@ -25,6 +25,11 @@ TYPED = [(release, line) for release in RELEASES for line in ANSWERS["commands"]
 [LATEST_RELEASE] = [path.parents[1] for path in HERE.glob("*/project/test_users.py")]
 REPLAY_STRINGS = {"double_click": "0:4", "two_threads": "t1@races.py:33.1x1"}
 """The schedules that release 1.0.0 reported for the failing tests of its `races.py`."""
+CORRECTED = {
+    # The only invariant of mail.py repeats the capacity of its network, so that check is vacuous.
+    ("86bd0b6", "test --workers 1"): {"exit": 10},
+}
+"""The recorded answers that were wrong, by release and command."""
 
 
 def test_known_releases_are_recorded():
@@ -69,7 +74,7 @@ def project(request, tmp_path, monkeypatch):
 )
 def test_stored_file_gives_the_recorded_answer(project, line, request, capsys):
     release = request.node.callspec.params["project"]
-    recorded = json.loads((release / "answers.json").read_text())[line]
+    recorded = json.loads((release / "answers.json").read_text())[line] | CORRECTED.get((release.name, line), {})
     exit_code = run(shlex.split(line))
     current = ANSWERS["summarize"](line, exit_code, capsys.readouterr().out)
     # A later release may report more.
