@@ -272,4 +272,4 @@ def test_table_without_a_supported_element_type_is_rejected(table):
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("form", [Ranging, Requiring, Listing])
 def test_invariants_are_proved_for_each_form_of_domain(form):
-    assert prove(form, generalize=False).verdict.name == "proved"
+    assert {item.verdict.name for item in prove(form, generalize=False).properties} == {"proved"}

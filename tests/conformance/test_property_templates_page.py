@@ -51,7 +51,7 @@ def test_example_has_the_documented_violations(example, count, broken, name, tmp
             assert isinstance(result.verdict, Violated)
             assert len(result.verdict.trace.steps) - 1 == fails[prop.name]
         else:
-            assert isinstance(result.verdict, Holds)
+            assert isinstance(result.properties[prop.name].verdict, Holds)
 
 
 @pytest.mark.parametrize("name", TEMPLATES)

@@ -47,13 +47,13 @@ def test_the_search_compares_them_in_a_local_set(elements, load):
 
 
 def test_a_proof_accepts_a_local_set_of_one_bag(load):
-    assert prove(load("len({self.bag}) == 1"), generalize=False).verdict.name == "proved"
+    assert prove(load("len({self.bag}) == 1"), generalize=False).properties["claim"].verdict.name == "proved"
 
 
 @pytest.mark.parametrize(("count", "verdict"), [("1 + int(self.group != self.no_group)", "proved"), ("1", "violated")])
 def test_a_proof_compares_sets_with_a_capacity_in_a_local_set(count, verdict, load):
     model = load(f"len({{self.group, self.no_group, self.group}}) == {count}")
-    assert prove(model, k=2, generalize=False).verdict.name == verdict
+    assert prove(model, k=2, generalize=False).properties["claim"].verdict.name == verdict
 
 
 @pytest.mark.parametrize("engine", [check, prove])

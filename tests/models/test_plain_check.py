@@ -46,6 +46,16 @@ def test_plain_check_tests_the_highlighted_properties(name, quorate, tmp_path, m
     assert [item for item in highlighted if item in vacuous] == THEOREMS.get(name, [])
 
 
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("command", ["check", "prove"])
+def test_a_theorem_passes_only_beside_a_property_that_can_fail(command, quorate):
+    """Two sets of two thirds share a third, whatever the validators do. That both can be final depends on them."""
+    arguments = [command, "proof-of-stake", "-p", "validators=4", "-p", "liars=2", "-q"]
+    assert quorate(*arguments).code == Exit.HOLDS
+    assert quorate(*arguments, "--only", "accountable").code == Exit.VACUOUS
+
+
 @pytest.mark.parametrize("options", [[], ["-q"], ["--format", "junit"], ["-p", "nodes=2..3"]], ids=" ".join)
 def test_report_names_the_property_that_needs_another_class(options, quorate):
     outcome = quorate("check", "gossip", "--no-z3", *options)

@@ -173,7 +173,7 @@ class Nothing(Model):
 
 class Climb(Model):
     most = Bound(3, minimum=0)
-    x = Int(0, most, init=0)
+    x = Int(-1, most, init=0)
 
     @action()
     def step(self):

@@ -178,6 +178,7 @@ def test_hint_fixes_network_overflow(load):
     message = verdict_of(load(FLOOD)).trace.fault.message
     bound = re.search("larger capacity=, or add (.*) to the Network", message)[1]
     bounded = FLOOD.replace("capacity=", f"{bound}, capacity=")
+    bounded = bounded.replace("len(self.network) <= 2", "self.Ping(n=False) not in self.network")
     assert verdict_of(load(bounded)).name == "holds within bounds"
 
 

@@ -34,7 +34,7 @@ from quorate_reports.diagrams.state_graph.graphviz import has_graphviz
 
 class Counter(Model):
     most = Bound(9)
-    x = Int(0, 9, init=0)
+    x = Int(-1, 9, init=0)
 
     @action()
     def count(self):

@@ -73,4 +73,5 @@ def test_any_other_collection_is_an_error(checked, condition, options):
 
 def test_the_messages_of_one_type_must_be_collected_first(checked):
     assert "pass the iterator to set" in checked("self.net.of(self.M) != set()").trace.fault.message
-    checked("(set(self.net.of(self.M)) == set()) == (len(self.net) == 0)").assert_holds()
+    [tautology] = checked("(set(self.net.of(self.M)) == set()) == (len(self.net) == 0)").properties
+    assert tautology.verdict.name == "holds"

@@ -58,7 +58,8 @@ class Marks(Model):
 
     @invariant
     def few(self):
-        return self.fails != Failure.IN_STATE or all(len(marks) < 4 * RUN for marks in self.marks.values())
+        limit = 4 * RUN if self.fails == Failure.IN_STATE else 6 * RUN
+        return all(len(marks) < limit for marks in self.marks.values())
 
     @step_invariant
     def stays_small(self, after):

@@ -133,11 +133,12 @@ def test_keep_going_decides_liveness_but_exits_with_the_safety_code(cache):
     assert result.exit_code == Exit.SAFETY
 
 
-def test_prove_skips_temporal_properties_unless_named_and_bmc_rejects_them():
+def test_prove_only_searches_temporal_properties_unless_named_and_bmc_rejects_them():
     class Both(Counter):
         properties = [high, small]
 
-    assert [item.name for item in prove(Both(limit=4), generalize=False).properties] == ["small"]
+    results = prove(Both(limit=4), generalize=False).properties
+    assert [(item.name, item.verdict.name) for item in results] == [("small", "proved"), ("high", "violated")]
     assert [item.name for item in prove(Both(limit=4), properties=["high"], generalize=False).properties] == ["high"]
     with pytest.raises(ParameterError):
         quorate.bounded_check(Both(limit=4), properties=["high"], max_depth=3)

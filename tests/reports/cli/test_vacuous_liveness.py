@@ -1,4 +1,4 @@
-"""The commands report a liveness property that checks nothing as `cannot fail`, and keep their exit codes."""
+"""The commands report a liveness property that checks nothing as `cannot fail`, and exit with 10 if it is alone."""
 
 import json
 
@@ -70,9 +70,9 @@ def project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-def test_check_passes_and_suggests_another_form(quorate):
+def test_check_is_vacuous_and_suggests_another_form(quorate):
     outcome = quorate("check", "recovery.py:Recovery")
-    assert outcome.code == Exit.HOLDS
+    assert outcome.code == Exit.VACUOUS
     assert "cannot fail" in outcome.out.splitlines()[0]
     assert "@always_eventually" in outcome.out
     assert "type-correct" not in outcome.out
@@ -91,18 +91,18 @@ def test_json_has_the_cause(quorate):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "is_vacuous"), [("idle", True), ("real", False)])
-def test_a_proof_passes_and_remarks_on_a_vacuous_property(quorate, name, is_vacuous):
+def test_a_proof_of_a_vacuous_property_does_not_pass(quorate, name, is_vacuous):
     outcome = quorate("prove", "recovery.py:Fair", "--only", name)
-    assert outcome.code == Exit.HOLDS
+    assert outcome.code == (Exit.VACUOUS if is_vacuous else Exit.HOLDS)
     assert ("cannot fail" in outcome.out) == is_vacuous
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("name", "is_vacuous"), [("idle", True), ("real", False)])
-def test_a_suite_passes_and_does_not_count_a_vacuous_property_as_progress(quorate, tmp_path, name, is_vacuous):
+def test_a_suite_does_not_count_a_vacuous_property_as_progress(quorate, tmp_path, name, is_vacuous):
     suite = f'[[check]]\nmodel = "recovery.py:Fair"\nproperties = ["{name}"]\n'
     (tmp_path / "quorate.toml").write_text(suite, encoding="utf-8")
     outcome = quorate("test")
-    assert outcome.code == Exit.HOLDS
+    assert outcome.code == (Exit.VACUOUS if is_vacuous else Exit.HOLDS)
     assert ("cannot fail" in outcome.out) == is_vacuous
     assert ("Not checked: progress" in outcome.out) == is_vacuous

@@ -277,10 +277,11 @@ def test_a_sweep_has_a_suite_for_each_point(quorate, models):
 
 def test_invalid_sweep_point_is_reported_as_error(quorate):
     Path("wide.py").write_text(
-        "from quorate import Bound, Int, Model, Param, action, invariant\n\n\n"
+        "from quorate import Bound, Int, Model, Param, action, invariant, reachable\n\n\n"
         "class Wide(Model):\n    top = Param(1)\n    x = Int(0, 1, init=top)\n\n"
         "    @action()\n    def step(self):\n        self.x = 0\n\n"
-        "    @invariant\n    def small(m):\n        return m.x < 2\n"
+        "    @invariant\n    def small(m):\n        return m.x < 2\n\n"
+        "    @reachable\n    def reset(m):\n        return m.x == 0\n"
     )
     arguments = ("check", "wide.py", "-p", "top=1..2")
     data = json.loads(quorate(*arguments, "--format", "json").out)

@@ -6,7 +6,7 @@ from quorate.data.verdict import Inconclusive
 
 
 class Counter(Model):
-    n = Var(Int(0, 3), init=0)
+    n = Var(Int(0, 4), init=0)
 
     @action
     def increment(self):

@@ -48,7 +48,7 @@ INVARIANT = "\n    @invariant\n    def holds(self):\n        return {}\n"
 def test_the_manual_has_the_true_counts(load):
     *sources, counts = REPLICATION
     models = [load(source + INVARIANT.format("True")) for source in sources]
-    assert [check(model).assert_holds().states.distinct for model in models] == counts
+    assert [check(model).states.distinct for model in models] == counts
 
 
 BOUNDED = REPLICATION[0] + "    high = Bound(3)\n    low = Bound(1)\n    size = Param(3)\n" + INVARIANT.format("True")

@@ -185,7 +185,8 @@ def test_constraint_error_in_initial_state_is_a_load_error():
 
 def test_runtime_error_at_fixed_size_is_a_violation():
     assert proved(Asserts(workers=2)).exit_code is Exit.ASSERTION
-    assert proved(Asserts(workers=1)).assert_proved().possible_failures == ()
+    alone = proved(Asserts(workers=1))
+    assert (alone.properties[0].verdict.name, alone.possible_failures) == ("proved", ())
     assert "proved" not in str(check(Asserts(workers=2))).lower()
 
 
@@ -257,7 +258,7 @@ class Constrained(Model):
     def near(self):
         return self.n < 3
 
-    @action
+    @action(fair="weak")
     def grow(self):
         self.n += 1
 

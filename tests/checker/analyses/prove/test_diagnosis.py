@@ -197,8 +197,9 @@ def test_a_violation_at_a_raised_bound_refutes_a_claim_for_all_bounds():
     assert isinstance(result.verdict, Violated)
     assert result.parameters == {"max_count": 2}
     assert not result.is_smallest
-    # Without that claim, the proof for the given bound stands.
-    assert quorate.prove(Counter, for_any=["max_count"], workers=1, generalize=False)
+    # Without that claim, the proof for the given bound stands, although the type implies the invariant there.
+    at_bound = quorate.prove(Counter, for_any=["max_count"], workers=1, generalize=False)
+    assert (at_bound.verdict.name, at_bound.properties[0].verdict.name) == ("vacuous", "proved")
 
 
 @pytest.mark.slow

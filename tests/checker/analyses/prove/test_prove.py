@@ -450,7 +450,7 @@ def test_parameterized_proof_is_cross_checked_at_smallest_size(tmp_path):
 def test_proof_succeeds_when_model_is_too_wide_to_search():
     class Wide(Model):
         most = Bound(3, minimum=1)
-        x = Int(0, most, init=0)
+        x = Int(0, most + 1, init=0)
 
         @action(a=Int(0, 2000), b=Int(0, 2000))
         def step(self, a, b):
@@ -666,8 +666,9 @@ def test_unsupported_temporal_property_does_not_block_proof(tmp_path):
         def told(self):
             return self.n.bit_count()
 
-    (result,) = quorate.prove(Odd(), cache_dir=tmp_path, generalize=False).properties
-    assert result.proof.status == "inductive"
+    proved, searched = quorate.prove(Odd(), cache_dir=tmp_path, generalize=False).properties
+    assert proved.proof.status == "inductive"
+    assert (searched.name, searched.verdict.name) == ("told", "violated")
 
 
 def test_no_property_is_compiled_when_nothing_is_provable(tmp_path, monkeypatch):

@@ -152,6 +152,10 @@ class ConstantCone(Counters):
         require(self.x == 1)
         self.x = 2
 
+    @invariant
+    def safe(self):
+        return self.x != 2
+
 
 class Stuck(ConstantCone):
     @action()
@@ -282,7 +286,7 @@ def outcome(result):
 @pytest.mark.parametrize(
     ("model", "code", "states"),
     [
-        (Counters, Exit.HOLDS, None),
+        (Counters, Exit.VACUOUS, None),
         (RemovedStepViolates, Exit.SAFETY, 2),
         (RemovedStepIsLate, Exit.SAFETY, 4),
         (RemovedStepIsDisabled, Exit.HOLDS, None),
@@ -327,6 +331,8 @@ def test_the_slice_lists_what_it_removes(model, removed):
 
 def test_a_failure_outside_the_cone_is_missed_and_the_result_says_so():
     class FaultOutside(Counters):
+        x = Int(0, 4, init=0)
+
         @action()
         def up_y(self):
             self.y += 1

@@ -26,6 +26,7 @@ class Rumor(Model):
     version = Map(Peer, Int(0, top), init=0)
     writes = Int(0, 2, init=2)
     seen = Bool(init=False)
+    is_broken = Bool(init=False)
 
     @action(p=Peer)
     def write(self, p):
@@ -46,7 +47,7 @@ class Rumor(Model):
 
     @invariant
     def quiet(self):
-        return len({self.version[p] for p in self.Peer}) <= 3
+        return len({self.version[p] for p in self.Peer}) <= 3 and not self.is_broken
 
     @eventually_always
     def converges(self):

@@ -188,7 +188,7 @@ def test_a_detector_that_only_an_assertion_reads_is_part_of_it():
 
 @pytest.mark.slow
 def test_ordinary_state_is_a_detector_only_without_a_search():
-    text = source(FLAG[0], "self.version < 3", "pass")
+    text = source(FLAG[0], "max(self.seen.values()) <= self.version", "pass")
     for engine, exit_code in (("", 0), ('engine = "simulate"\nwalks = 10', 10)):
         Path("quorate.toml").write_text(SUITE + engine)
         run(text, update=True).assert_verified()
@@ -215,12 +215,12 @@ def test_a_baseline_of_version_5_still_reports_its_losses():
     """Quorate 1.2.0 wrote the baseline."""
     shutil.copy(Path(__file__).with_name("version_5.lock"), "quorate.lock")
     text = source(*FLAG, "self.alarm = STALE\nself.expect(last >= 0)")
-    [note] = run(text).assert_verified().notes
+    [note] = (note for note in run(text).assert_verified().notes if "log is never" not in note)
     assert "--update" in note
     for old, new in ((STALE, "False"), ("last >= 0", "True"), ('"weak"', '"strong"')):
         assert run(text.replace(old, new)).lost_claims
     assert not run(text, update=True).updates[0].accepted
-    assert not run(text).assert_verified().notes
+    assert all("log is never" in note for note in run(text).assert_verified().notes)
 
 
 @pytest.mark.slow

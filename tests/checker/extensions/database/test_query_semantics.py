@@ -338,7 +338,7 @@ def test_waiting_statement_keeps_its_arguments(tmp_path, statement):
 
         @invariant
         def bounded(self):
-            return self.clock <= 1"""
+            return self.clock == 0 or 0 not in self.allowed"""
     model = load(tmp_path, statement, members)()
     assert check(model).exit_code == 0
     [state] = model.initial_states()

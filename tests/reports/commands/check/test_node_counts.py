@@ -22,6 +22,10 @@ class Crew(Model):
     @invariant
     def two_at_most(self):
         return len(self.busy) <= 2
+
+    @reachable
+    def all_work(self):
+        return all(w in self.busy for w in self.Worker)
 """
 
 

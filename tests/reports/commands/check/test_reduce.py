@@ -15,7 +15,7 @@ from quorate import *
 
 class Pair(Model):
     top = Param(3)
-    x, y = Int(0, top, init=0), Int(0, top, init=0)
+    x, y = Int(0, top + 1, init=0), Int(0, top, init=0)
 
     @action()
     def up_x(self):

@@ -186,7 +186,7 @@ def test_a_witness_that_the_parameters_switch_off_is_not_reported_as_reached(quo
     Path("flaky.py").write_text(OPTIONAL_WITNESS)
     words = ("check", "flaky.py", "-p", f"crashes={crashes}", "--no-z3")
     outcome = quorate(*words)
-    assert outcome.code == 0
+    assert outcome.code == (0 if crashes else 10)
     assert groups_in(outcome.out)["Reachability"] == {"after_crash": label, "before_crash": "cannot fail"}
     properties = json.loads(quorate(*words, "--format", "json").out)["properties"]
     # Baselines record the verdict, so it stays the same.

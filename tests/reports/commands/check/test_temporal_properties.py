@@ -129,7 +129,8 @@ def test_why_option_uses_faults_of_trace(quorate, turns, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.never_sampled
-def test_a_temporal_property_affects_the_exit_code_of_prove_only_if_named(quorate, turns):
+def test_a_temporal_property_that_is_not_named_affects_prove_only_if_it_is_violated(quorate, turns):
     assert quorate("prove", f"{turns}:Turns", "--only", "all_played").code == Exit.HOLDS
     # The model has no other property to prove.
-    assert quorate("prove", f"{turns}:Turns", "--faults", "crash=1").code == Exit.VACUOUS
+    assert quorate("prove", f"{turns}:Turns").code == Exit.VACUOUS
+    assert quorate("prove", f"{turns}:Turns", "--faults", "crash=1").code == Exit.LIVENESS

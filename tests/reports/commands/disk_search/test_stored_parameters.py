@@ -21,7 +21,7 @@ class Counters(Model):
     pace = Param(Pace.{pace})
     resets = Param({resets})
     Worker = Node(2)
-    count = Map(Worker, Int(0, top), init=0, durable=True)
+    count = Map(Worker, Int(0, top + 1), init=0, durable=True)
 
     @action(w=Worker)
     def add(self, w):

@@ -34,11 +34,11 @@ class Gate(Model):
 
     @invariant
     def safe(self):
-        return not (self.opened and self.armed)
+        return not (self.opened and (self.armed or self.n == 9))
 
     @invariant
-    def trivial(self):
-        return self.opened or not self.opened
+    def weak(self):
+        return self.has_run or not self.opened
 
 
 class Subclass(Gate):
@@ -196,7 +196,7 @@ def test_change_in_the_configuration_of_a_scenario_is_not_equivalent(mutate):
 @pytest.mark.slow
 def test_limit_makes_a_mutant_unknown_unless_another_check_kills_it(mutate):
     """Each mutant exceeds the limit of one search. Only the last check notices one of them."""
-    limited = ("max_states = 3", 'properties = ["trivial"]')
+    limited = ("max_states = 3", 'properties = ["weak"]')
     write(check(*limited) + check(*limited, guarded="false", armed="true") + check(), COUNTING)
     assert fates(mutate()[1]) == {ONLY_GUARDED: "killed", ONLY_ARMED: "unknown"}
 

@@ -131,11 +131,11 @@ def test_unnamed_property_is_proved_and_explained(prove):
 
 
 @pytest.mark.slow
-def test_violation_affects_the_exit_code_only_if_named(prove):
+def test_violation_affects_the_exit_code_even_if_not_named(prove):
     code, report = prove("Unfair", "--format", "json")
-    assert code == Exit.HOLDS
-    assert [(item["verdict"], item["is_goal"]) for item in report["liveness"]] == [("violated", False)]
-    assert [item["name"] for item in report["skipped"]] == ["all_informed"]
+    assert code == Exit.LIVENESS
+    assert [(item["verdict"], item["is_goal"]) for item in report["liveness"]] == [("violated", True)]
+    assert report["skipped"] == []
     assert prove("Unfair", "--only", "all_informed")[0] == Exit.LIVENESS
 
 

@@ -117,7 +117,9 @@ ONE_IS_DONE = "len(self.done) < 2"
 def write_workers(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
-    def write(finish, invariant="len(self.done) <= self.workers", assertion="w in self.done", verdict="proved"):
+    def write(
+        finish, invariant="all(m.dst in self.asked for m in self.network)", assertion="w in self.done", verdict="proved"
+    ):
         Path("workers.py").write_text(USES_FALSE_LEMMA.format(finish=finish, invariant=invariant, assertion=assertion))
         Path("quorate.toml").write_text(SUITE.format(verdict=verdict))
 

@@ -105,7 +105,7 @@ def test_bug_beyond_the_searches_is_undecided_and_cannot_be_accepted(run_suite):
     """Regression: an edit that only the proof rejects got the same advice as a harmless one: to accept it."""
     run_suite("--update")
     baseline = Path("quorate.lock").read_text()
-    Path("quorate.toml").write_text(SEARCH + PROOF + SEARCH.replace('"2..4"', "1"))
+    Path("quorate.toml").write_text(SEARCH + PROOF + SEARCH.replace('"2..4"', "5"))
     edit(GUARD, UNSAFE_IN_LARGE_ROOMS)
     edit("require(self.inside[g])", "require(self.inside[g] and self.guests > 2)")
     result = run_suite()
@@ -113,7 +113,7 @@ def test_bug_beyond_the_searches_is_undecided_and_cannot_be_accepted(run_suite):
     assert "? Undecided" in result.out
     assert "--update" not in result.out + result.err
     # The proof at the default size succeeds, and must not pass for one at any size.
-    assert ["Room alone", "proved only on 2 guests; holds on 1 to 4 guests"] in columns(result.out)
+    assert ["Room alone", "proved only on 2 guests; holds on 2 to 5 guests"] in columns(result.out)
     Path("quorate.toml").write_text(SEARCH + PROOF)
     assert run_suite("--update").code == Exit.INCONCLUSIVE
     assert Path("quorate.lock").read_text() == baseline

@@ -13,7 +13,7 @@ from quorate import Bound, Int, Model, Param, action, invariant, require, within
 
 class Counter(Model):
     limit = Param(3, minimum=1, maximum=9)
-    x = Int(0, limit, init=0)
+    x = Int(0, 9, init=0)
 
     @action()
     def count(self):

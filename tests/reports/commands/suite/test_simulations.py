@@ -15,7 +15,7 @@ from quorate import Int, Model, Param, action, eventually, invariant
 
 class Ring(Model):
     size = Param(3)
-    position = Int(0, size - 1, init=0)
+    position = Int(0, size + 9, init=0)
 
     @action
     def advance(self):

@@ -25,7 +25,7 @@ class Door(Model):
 
     room = Param(2, minimum=1, maximum=4, doc="how many fit")
     Guest = Node(3)
-    inside = Map(Guest, Int(0, 1), init=0)
+    inside = Map(Guest, Int(0, 2), init=0)
 
     @action(g=Guest)
     def enter(self, g):

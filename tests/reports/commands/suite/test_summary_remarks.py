@@ -12,7 +12,7 @@ from quorate_reports.cli.app import run
 
 # `at_most_one` cannot fail with one guest. `nobody` is false as soon as a guest enters.
 MODEL = """\
-from quorate import Bool, Map, Model, Node, Param, action, invariant, require, violates
+from quorate import Bool, Map, Model, Node, Param, action, invariant, reachable, require, violates
 
 
 def is_exclusive(m):
@@ -39,6 +39,10 @@ class Room(Model):
     @invariant
     def nobody(self):
         return not any(self.inside[g] for g in self.Guest)
+
+    @reachable
+    def somebody(self):
+        return any(self.inside[g] for g in self.Guest)
 
 
 class Pushing(Room):
@@ -131,7 +135,9 @@ class Flag(Model):
 
 def check(model, guests, *lines, prop="at_most_one"):
     head = ["[[check]]", f'model = "room.py:{model}"', f"parameters = {{ guests = {guests} }}"]
-    return "\n".join([*head, f'properties = ["{prop}"]', *lines, ""])
+    # Without a property that can fail, the whole check would be vacuous.
+    properties = [prop] if VIOLATED in lines else [prop, "somebody"]
+    return "\n".join([*head, f"properties = {json.dumps(properties)}", *lines, ""])
 
 
 VIOLATED = 'verdict = "violated"'
@@ -234,7 +240,8 @@ def test_proof_exempts_an_invariant_only_if_it_generalizes(run_suite, model, mod
     Path("queue_model.py").write_text(SIZED_MODELS)
     suite = f'[[check]]\nmodel = "queue_model.py:{model}"\nengine = "prove"\n'
     report = json.loads(run_suite(suite, "--format", "json").out)
-    assert (report["answer"], [item["model"] for item in report["cannot_fail"]]) == ("verified", models)
+    assert [item["model"] for item in report["checks"] if item["verdict"] == "vacuous"] == models
+    assert report["answer"] == ("failed" if models else "verified")
 
 
 @pytest.mark.slow
@@ -244,7 +251,7 @@ def test_vacuous_invariant_is_reported_only_if_z3_decides_it(solver_steps, repor
     monkeypatch.setattr(decide, "Z3_RESOURCE_LIMIT", solver_steps)
     Path("pigeons.py").write_text(PIGEONS)
     report = json.loads(run_suite('[[check]]\nmodel = "pigeons.py"', "--format", "json").out)
-    assert report["answer"] == "verified"
+    assert report["answer"] == ("failed" if reported else "verified")
     assert [item["property"] for item in report["cannot_fail"]] == reported
 
 
