@@ -5,8 +5,8 @@ import json
 import pytest
 
 from quorate import check
-from quorate.analyses.check.vacuity.vacuity import vacuous_invariants
 from quorate.analyses.suite.shipped import read_shipped_suite
+from quorate.analyses.vacuity.vacuity import vacuous_invariants
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model, installed_model_names
@@ -44,6 +44,16 @@ def test_plain_check_tests_the_highlighted_properties(name, quorate, tmp_path, m
     checked = [item["name"] for item in report["properties"] if item["name"] in highlighted]
     vacuous = vacuous_invariants(ModelBuild(find_model(name)()), checked or None, suggest=False)
     assert [item for item in highlighted if item in vacuous] == THEOREMS.get(name, [])
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("command", ["check", "prove"])
+def test_a_theorem_passes_only_beside_a_property_that_can_fail(command, quorate):
+    """Two sets of two thirds share a third, whatever the validators do. That both can be final depends on them."""
+    arguments = [command, "proof-of-stake", "-p", "validators=4", "-p", "liars=2", "-q"]
+    assert quorate(*arguments).code == Exit.HOLDS
+    assert quorate(*arguments, "--only", "accountable").code == Exit.VACUOUS
 
 
 @pytest.mark.parametrize("options", [[], ["-q"], ["--format", "junit"], ["-p", "nodes=2..3"]], ids=" ".join)

@@ -28,6 +28,11 @@ REPLAY_STRINGS = {"double_click": "0:4", "two_threads": "t1@races.py:33.1x1"}
 NO_LOSS = ("Network(Update)", "Network(Update, loss=False)")
 UPGRADE_STEPS = {"1.5.0": {"votes.py": NO_LOSS, "narrowed/votes.py": NO_LOSS}, "1.6.0": {"rumors.py": NO_LOSS}}
 """The edits that the changelog prescribes for models whose recorded verdict has been corrected since."""
+CORRECTED = {
+    # The only invariant of mail.py repeats the capacity of its network, so that check is vacuous.
+    ("86bd0b6", "test --workers 1"): {"exit": 10},
+}
+"""The recorded answers that were wrong, by release and command."""
 
 
 def test_known_releases_are_recorded():
@@ -74,7 +79,7 @@ def project(request, tmp_path, monkeypatch):
 )
 def test_stored_file_gives_the_recorded_answer(project, line, request, capsys):
     release = request.node.callspec.params["project"]
-    recorded = json.loads((release / "answers.json").read_text())[line]
+    recorded = json.loads((release / "answers.json").read_text())[line] | CORRECTED.get((release.name, line), {})
     exit_code = run(shlex.split(line))
     current = ANSWERS["summarize"](line, exit_code, capsys.readouterr().out)
     # A later release may report more.
