@@ -226,6 +226,11 @@ def test_a_proof_needs_the_declaration_that_no_message_is_lost():
     assert isinstance(prove(Polls, properties=["finishes"]).verdict, Inconclusive)
 
 
+def test_a_proof_searches_the_properties_that_it_skips_under_loss():
+    result = prove(SentOnce, liveness_time=0)
+    assert {item.name for item in result.properties if isinstance(item.verdict, Violated)} == {"finishes", "can_finish"}
+
+
 def test_a_state_graph_names_the_violations_that_it_cannot_draw():
     graph = state_graph(SentOnce())
     assert (len(graph.nodes), len(graph.notes)) == (3, 2)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from quorate.analyses.prove.assembly import step_failure_result
 from quorate.analyses.prove.liveness.decide import GLANCE
@@ -11,12 +13,13 @@ from quorate.analyses.vacuity.vacuity import flag_initial_witnesses
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.proof_results import ProofResult
-from quorate.data.results import PropertyResult, PropertyResults
+from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Proof, Vacuous, Violated
 from quorate.host.deadline import Deadline
 from quorate.language.loading.property_selection import non_temporal_properties, select_properties
 from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
+from quorate.search.liveness.implicit_loss import with_implicit_loss
 from quorate.search.options import SearchOptions
 
 
@@ -30,14 +33,22 @@ def search_skipped(result: ProofResult, build: ModelBuild, deadline: Deadline) -
     items: list[PropertyResult] = []
     # The two kinds need separate searches, because only temporal properties depend on lost messages.
     for selected in filter(None, (non_temporal_properties(skipped), temporal)):
-        if (seconds := deadline.seconds_left) <= 0 or deadline.interrupted():
+        if deadline.is_over():
             break
-        limits = Limits(GLANCE.max_states, None, deadline.expires_at and seconds, default_memory_limit())
-        options = SearchOptions(limits, deadline.interrupted, keep_going=True, threads=1, with_advice=False)
         # Unlike z3, the search needs states that can be packed and arguments that can be enumerated.
-        with suppress(LoadError), Exploration(build.for_safety(selected), selected, options, may_interpret=True) as run:
-            items += flag_initial_witnesses(run.result(), build.model, selected).properties
+        with suppress(LoadError):
+            first = _search(build.for_safety(selected), [prop.name for prop in selected], deadline)
+            items += with_implicit_loss(first, build, partial(_search, deadline=deadline)).properties
     return items
+
+
+def _search(build: ModelBuild, names: Sequence[str], deadline: Deadline) -> CheckResult:
+    selected = select_properties(build.model, names)
+    seconds = None if deadline.expires_at is None else max(0.0, deadline.seconds_left)
+    limits = Limits(GLANCE.max_states, None, seconds, default_memory_limit())
+    options = SearchOptions(limits, deadline.interrupted, keep_going=True, threads=1, with_advice=False)
+    with Exploration(build, selected, options, may_interpret=True) as run:
+        return flag_initial_witnesses(run.result(), build.model, selected)
 
 
 def with_failed_properties(result: ProofResult, searched: list[PropertyResult], build: ModelBuild) -> ProofResult:
