@@ -179,3 +179,23 @@ def bounds_checks():
 
     with checking_bounds():
         yield
+
+
+@pytest.fixture(scope="module")
+def ascending_sets():
+    """Compile loops over the sets, bags and networks of the state in ascending order, whatever depends on that order.
+
+    A test of an engine can then observe the order, and the early stops, of the code that the engine generates.
+    """
+    from quorate.compiler.lowering import bodies, collections, dict_assignments, next_call
+
+    is_unordered = collections.is_unordered
+
+    def is_python_set(domain):
+        return is_unordered(domain) and bool(getattr(domain, "container", domain).type.made_as)
+
+    with pytest.MonkeyPatch.context() as patch:
+        for module in (collections, dict_assignments, next_call):
+            patch.setattr(module, "is_unordered", is_python_set)
+        patch.setattr(bodies, "is_unordered", lambda domain: False)
+        yield

@@ -203,7 +203,7 @@ class EurekaPeers(Model):
             if not self.is_self_preserving(p):
                 self.evict(p, self.listed(p) - self.renewed[p])
             self.renewed[p] = set()
-        self.due = self.alive
+        self.due = set(self.alive)
         self.disturbed = self.isolated is not None
 
     def period_is_over(self):

@@ -55,7 +55,7 @@ class GossipRounds(Model):
         """The round ends after every node has called, and newly informed nodes can now spread the update."""
         require(self.called == self.nodes)
         self.called = 0
-        self.knew = self.knows
+        self.knew = set(self.knows)
 
     @invariant
     def nothing_is_forgotten(self):

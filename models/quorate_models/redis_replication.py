@@ -77,7 +77,7 @@ class RedisReplication(RedisFailover):
         """A replica copies its primary's data ("Write safety": asynchronous replication)."""
         require(self.owner[i] != i and self.in_shard(i) and not self.cut_off[i])
         require(not self.cut_off[self.owner[i]] and self.owner[self.owner[i]] == self.owner[i])
-        self.data[i] = self.data[self.owner[i]]
+        self.data[i] = set(self.data[self.owner[i]])
 
     @action(fair="weak", fair_per=("i", "w"), i=RedisFailover.N, w=Write)
     def acknowledge(self, i, w):

@@ -75,7 +75,7 @@ class Deletion(Model):
             self.bury(s)
             both = self.had[r] | self.had[s]
             self.had[r] = both
-            self.had[s] = both
+            self.had[s] = set(both)
         else:
             self.entry[s] = self.Entry.ITEM
 

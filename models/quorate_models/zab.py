@@ -143,7 +143,7 @@ class Zab(Model):
 
     def take_over(self, f, i):
         """Write the leader's history and epoch to the follower's disk atomically."""
-        self.history[f] = self.history[i]
+        self.history[f] = list(self.history[i])
         self.current_epoch[f] = self.accepted_epoch[f]
 
     def is_synchronised(self, f, i):
@@ -182,7 +182,7 @@ class Zab(Model):
     def commit_history(self, i):
         """Record the leader's history as committed if it is longer than the recorded one."""
         if len(self.history[i]) > len(self.committed):
-            self.committed = self.history[i]
+            self.committed = list(self.history[i])
             self.committed_epoch = self.accepted_epoch[i]
 
 
@@ -226,7 +226,7 @@ class EpochBeforeHistory(Zab):
     def take_over(self, f, i):
         """Write only the epoch, and leave the history pending (violates phase 2, step f.2.1)."""
         self.current_epoch[f] = self.accepted_epoch[f]
-        self.received[f] = self.history[i]
+        self.received[f] = list(self.history[i])
 
     def is_synchronised(self, f, i):
         """Also require that the history is on disk, since a follower acknowledges only then."""

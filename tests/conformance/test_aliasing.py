@@ -67,6 +67,13 @@ def valid_programs(folder, bodies):
     return [body for name, body in pairs if all(is_valid(python_outcome(cls, name, chosen)) for chosen in ARGUMENTS)]
 
 
+@pytest.fixture(autouse=True)
+def _single_steps(monkeypatch):
+    """Each program is one step from the initial state, so an object that it leaves shared cannot matter."""
+    for module in ("compiler.compile", "language.objects.interpreted"):
+        monkeypatch.setattr(f"quorate.{module}.sharing_errors", lambda model: [])
+
+
 def load(path, bodies):
     path.write_text(model_source(bodies))
     return find_model(f"{path}:Programs")()
@@ -95,7 +102,7 @@ def compiled_successors(build):
 
 
 def compare(folder, bodies, *, runs_kernel):
-    """Return how many programs have each outcome. Fail for one that differs from Python without a warning."""
+    """Return how many programs have each outcome. Fail for one that differs from Python."""
     folder.mkdir()
     bodies = valid_programs(folder, bodies)
     refused = refused_actions(load(folder / "all.py", bodies))
@@ -111,13 +118,8 @@ def compare(folder, bodies, *, runs_kernel):
         name = f"step_{number}"
         expected = [python_outcome(cls, name, chosen) for chosen in ARGUMENTS]
         assert outcomes(in_plain_python(model), name) == expected, f"the recheck differs in\n{body}"
-        is_exact = outcomes(model, name) == expected
-        if name in findings.warned_actions:
-            counts["warned"] += 1
-            counts["needlessly warned"] += is_exact
-        else:
-            assert is_exact, f"silently wrong:\n{body}"
-            counts["interpreted" if findings.on_objects[name] else "compiled"] += 1
+        assert outcomes(model, name) == expected, f"silently wrong:\n{body}"
+        counts["interpreted" if findings.on_objects[name] else "compiled"] += 1
     if runs_kernel and (successors := compiled_successors(build)) is not None:
         [start] = model._interpreter.initial_states()
         assert successors == {step.state for step in model._interpreter.successors(start)}
@@ -144,7 +146,7 @@ def test_no_program_is_silently_wrong(tmp_path, part):
     counts = Counter()
     for number, first in enumerate(range(0, len(bodies), BATCH)):
         counts += compare(tmp_path / str(number), bodies[first : first + BATCH], runs_kernel=number % 4 == 0)
-    assert min(counts["compiled"], counts["interpreted"], counts["warned"]) > 0
+    assert min(counts["compiled"], counts["interpreted"]) > 0
     if len(bodies) > BATCH:
         assert counts["kernels"] > 0
-        assert counts["refused"] <= 0.02 * (counts["compiled"] + counts["interpreted"] + counts["warned"])
+        assert counts["refused"] <= 0.02 * (counts["compiled"] + counts["interpreted"])

@@ -15,6 +15,8 @@ from quorate.data.errors import LoadError
 from quorate.language.state import State
 from quorate.search.symmetry.static_check import find_asymmetries
 
+pytestmark = pytest.mark.usefixtures("ascending_sets")
+
 MODEL = """
 from enum import IntEnum
 
@@ -73,7 +75,7 @@ SNIPPETS = {
         "list(range(self.n, len(self.a), 2))",
         "self.a[::-1]",
         "[sum(pair) for pair in zip(self.a, self.b)]",
-        "for i, x in enumerate(self.a):\n    self.a.pop(0)\n    self.out = [i, x]",
+        "for i, x in enumerate(list(self.a)):\n    self.a.pop(0)\n    self.out = [i, x]",
         "k = self.n\nfor i in range(k, 3, 2):\n    k = 0\n    self.out = [i, k]",
     ],
     "sorted": [

@@ -14,7 +14,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.language.loading.finder import find_model
 from quorate.language.model import with_history
 
-pytestmark = pytest.mark.never_sampled
+pytestmark = [pytest.mark.never_sampled, pytest.mark.usefixtures("ascending_sets")]
 
 PAIRS = [(name, model) for name, fault in FAULTS.items() for model in fault.models.split()]
 RETURNED_VALUE = "a loop forgets the value that it returns"

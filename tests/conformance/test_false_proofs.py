@@ -13,7 +13,7 @@ from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolve
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild
 
-pytestmark = pytest.mark.never_sampled
+pytestmark = [pytest.mark.never_sampled, pytest.mark.usefixtures("ascending_sets")]
 
 
 def reached(model, random, walks=3):

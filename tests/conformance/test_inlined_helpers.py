@@ -10,10 +10,9 @@ import pytest
 
 from quorate import prove
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import LoadError
 from quorate.data.verdict import Proved
 
-pytestmark = pytest.mark.never_sampled
+pytestmark = [pytest.mark.never_sampled, pytest.mark.usefixtures("ascending_sets")]
 
 MODEL = """
 from dataclasses import dataclass
@@ -233,10 +232,9 @@ def test_code_that_laziness_or_a_dict_could_affect_is_left_to_cpython(load):
     assert [action.name for action in actions if type(action).__name__ != "InterpretedAction"] == []
 
 
-def test_a_loop_that_is_left_to_cpython_must_not_depend_on_the_order_of_a_set(load):
+def test_a_loop_over_a_helper_s_set_is_left_to_cpython_if_it_depends_on_the_order(load):
     model = load("for term in self.among(set(self.log)):\n    self.x = term\n    self.log.clear()")
-    with pytest.raises(LoadError, match="Q111"):
-        ModelBuild(model).fallback()
+    assert "Q111" in {limit.code for limit in ModelBuild(model).fallback().limits}
 
 
 VOTE = """

@@ -7,7 +7,7 @@ import textwrap
 
 import pytest
 
-from quorate import check
+from quorate import LoadError, check
 from quorate.language.loading.finder import find_model
 
 pytestmark = pytest.mark.never_sampled
@@ -77,10 +77,6 @@ def run(tmp_path):
     return run
 
 
-def warnings(result):
-    return [warning.code for warning in result.python_warnings if warning.code != "Q911"]
-
-
 @pytest.mark.slow_after_first
 @ENGINES
 @pytest.mark.parametrize(
@@ -93,21 +89,14 @@ def warnings(result):
         "old = self.s\nself.s.add(1)\nassert 1 in old\nself.out = 1  # 1",
     ],
 )
-def test_a_copy_that_changes_a_step_gets_a_warning(run, prefix, body):
-    result = run(prefix + body)
-    assert warnings(result)
-    if prefix:
-        result.assert_holds()
-    else:
-        assert result.trace.only_in == "compiled"
+def test_a_step_in_which_a_copy_would_miss_a_write_runs_in_cpython(run, prefix, body):
+    assert run(prefix + body).assert_holds().is_interpreted
 
 
 @ENGINES
-def test_a_change_to_a_stored_constant_ends_with_its_step(run, prefix):
-    body = "self.s = NOBODY\nself.s.add(i)\nself.out = len(self.s)  # 1"
-    result = run(prefix + body, guard="True").assert_holds()
-    assert result.states.distinct == 3
-    assert warnings(result) == ["Q912"]
+def test_a_change_to_a_stored_constant_is_refused(run, prefix):
+    with pytest.raises(LoadError, match="Q510"):
+        run(prefix + "self.s = NOBODY\nself.s.add(i)\nself.out = len(self.s)  # 1", guard="True")
 
 
 @pytest.mark.slow_after_first
@@ -120,8 +109,8 @@ def test_a_change_to_a_stored_constant_ends_with_its_step(run, prefix):
     ],
 )
 def test_sharing_among_new_objects_is_not_silently_lost(run, body):
-    result = run(body)
-    assert result.trace is None or (result.trace.only_in == "compiled" and warnings(result))
+    with pytest.raises(LoadError, match="Q510"):
+        run(body)
 
 
 @pytest.mark.slow_after_first
@@ -130,9 +119,6 @@ def test_sharing_among_new_objects_is_not_silently_lost(run, body):
     "body",
     [
         "self.sealed = Sealed(self.cold)\nself.out = 0  # 0",
-        # Python leaves the order of its own sets open, so the order of the state's types decides.
-        "chosen = {8, 1}\nself.s = chosen\nself.out = [k for k in self.s][0]  # 1",
-        "pair = self.pairs[0]\npair.one = {8, 1}\nself.out = [k for k in pair.one][0]  # 1",
         "new = {1: 5, 0: 4}\nself.counts = new\nself.out = list(self.counts.values())[0]  # 4",
         # A sequence of the state passes for a tuple, whichever object it was assigned.
         "kept = [k for k in self.log if k]\nself.log = kept\nself.out = len(self.log + (1,))  # 2",
@@ -142,4 +128,3 @@ def test_sharing_among_new_objects_is_not_silently_lost(run, body):
 def test_a_stored_builtin_collection_behaves_like_a_part_of_the_state(run, prefix, body):
     result = run(prefix + body).assert_holds()
     assert result.states.distinct == 2
-    assert warnings(result) == []

@@ -101,15 +101,13 @@ PICKS = [
     ("f = lambda a, b, *_: 10 * a + b\nself.x = f(*s | {4})", [12, 13, 14, 21, 23, 24, 31, 32, 34, 41, 42, 43]),
     ("last = lambda items: list(items)[-1]\nself.x = 10 * last({1, 2}) + last({3, 4})", [13, 14, 23, 24]),
     # All orders of these sets would be too many.
-    ("f = lambda: set(range(12))\nfor k in f():\n    self.x += k", [66]),
+    ("f = lambda: set(range(12))\nfor k in f():\n    if k > 8:\n        self.x += k", [30]),
     ("big = set(range(12))\ntodo = list(s)\nself.x = todo.pop() + sum(k for k in big) + max(big)", [78, 79, 80]),
-    # Once stored, a Python set is ordered if it is read from the state.
+    # A `Set` of the state has no order either.
     ("self.group = s\ntodo = list(s)\nself.x = todo.pop()", [1, 2, 3]),
-    ("self.group = s\ntodo = list(self.group)\nself.x = todo.pop()", [3]),
-    # A `Set` of the state keeps its meaning beside a pick.
-    ("self.x = 10 * next(iter(self.group)) + s.pop()", [11, 12, 13]),
-    ("self.x = 10 * next(iter({2, 3} & self.group)) + s.pop()", [21, 22, 23]),
-    ("self.x = 10 * max(self.group - {1}, key=lambda k: 0) + s.pop()", [21, 22, 23]),
+    ("self.group = s\ntodo = list(self.group)\nself.x = todo.pop()", [1, 2, 3]),
+    ("self.x = 10 * next(iter({2, 3} & self.group)) + s.pop()", [21, 22, 23, 31, 32, 33]),
+    ("self.x = max(self.group - {1}, key=lambda k: 0)", [2, 3]),
 ]
 
 
@@ -130,31 +128,6 @@ def test_the_search_and_the_recheck_take_each_candidate(model, body, values):
     assert result.states.distinct == result.states.generated == 1 + len(values)
     assert result.recheck.is_complete
     assert [warning.code for warning in result.python_warnings] == ["Q911"]
-
-
-@pytest.mark.parametrize("pick", ["next(iter(self.group))", "max(self.group - {1}, key=lambda k: 0)"])
-def test_a_pick_from_the_state_still_compiles(model, pick):
-    assert ModelBuild(model(f"self.x = {pick}")).fallback() is None
-
-
-@pytest.mark.parametrize(
-    "body",
-    [
-        "self.x = list(s)[0]",
-        "self.log = sorted(s, key=lambda k: k % 2)",
-        "self.x = max(list(s)[:2], key=lambda k: k)",
-        "d = {k: 0 for k in s}\nself.x = next(iter(d))",
-        "d = {k: 0 for k in s}\nself.x = max(d, key=lambda k: d[k])",
-        "self.x = next(iter(s))\nfor k in s:\n    self.log.append(k)",
-        "first = s.pop()\nfor k in s:\n    self.log.append(k + first)",
-        "first = max(s, key=lambda k: 0)\nfor k in s:\n    self.x = k + first",
-        "self.x = next(i for i, k in enumerate(s) if k == 3)",
-    ],
-)
-def test_any_other_dependence_on_the_order_is_a_mistake(model, body):
-    with pytest.raises(LoadError) as refusal:
-        ModelBuild(model(body)).fallback()
-    assert [diagnostic.code for diagnostic in refusal.value.diagnostics] == ["Q111"]
 
 
 def test_a_proof_refuses_a_pick_and_shows_the_rewrite(model):

@@ -175,6 +175,53 @@ def test_a_declaration_cannot_test_a_parameter(model_of, place, kind):
             assert raised.value.diagnostics[0].code == "Q012", statement
 
 
+HELPERS = {
+    "keywords": ("def f(**options):\n    return options.get('p') is True", "f(p={x}, q=P)"),
+    "forwarded": ("def f(**options):\n    return g(**options)\ndef g(p, q):\n    return p is True", "f(p={x}, q=P)"),
+    "popped": ("def f(**options):\n    return options.pop('p', False) is True", "f(p={x}, q=P)"),
+    "positional": ("def f(*values):\n    return values[0] is True", "f({x}, P)"),
+    "spread": ("def f(p):\n    return p is True", "f(*[{x}])"),
+    "zip": ("def f(values):\n    return any(v is True for _, v in zip('a', values))", "f([{x}])"),
+    "enumerate": ("def f(values):\n    for _, v in enumerate(values):\n        return v is True", "f([{x}])"),
+    "dict": ("def f(p, q):\n    table = {'p': p, 'q': q}\n    return table['p'] is True", "f({x}, P)"),
+    "entry": ("def f(p):\n    table = {}\n    table['p'] = p\n    return table['p'] is True", "f({x})"),
+    "appended": ("def f(p):\n    items = []\n    items.append(p)\n    return items[-1] is True", "f({x})"),
+    "field": ("@dataclass\nclass C:\n    p: object", "C({x}).p is True"),
+    "attribute": ("class C:\n    def __init__(self, p):\n        self.p = p", "C({x}).p is True"),
+    "assigned": ("class C: pass\ndef f(p):\n    c = C()\n    c.p = p\n    return c.p is True", "f({x})"),
+    "method": ("@dataclass\nclass C:\n    p: object\n    def f(self):\n        return self.p is True", "C({x}).f()"),
+    "property": (
+        "@dataclass\nclass C:\n    p: object\n    @property\n    def f(self):\n        return self.p is True",
+        "C({x}).f",
+    ),
+    "nested": ("def f(p):\n    def g():\n        return p is True\n    return g()", "f({x})"),
+    "lambda": ("", "any(map(lambda v: v is True, [{x}]))"),
+    "set": ("def f(**options):\n    return True in {options['p']}", "f(p={x}, q=P)"),
+}
+"""Code that passes a value to a test, and the expression that runs it."""
+
+
+@pytest.mark.parametrize("helper", HELPERS)
+def test_a_parameter_cannot_reach_a_test_indirectly(model_of, helper):
+    module, test = HELPERS[helper]
+
+    def build(x):
+        return model_of(module, f"P = Param(True)\nn = Int(0, 2, init=1 if {test.format(x=x)} else 2)")
+
+    with pytest.raises(LoadError) as raised:
+        build("P")
+    assert raised.value.diagnostics[0].code == "Q012"
+    assert build("True")().initial_states()[0]["n"] == 1
+
+
+def test_a_helper_can_test_for_none_and_a_method_can_test_an_enum(model_of):
+    module = "def limit(**options):\n    return 2 if options.get('top') is None else options['top']"
+    body = "P = Param(3)\nL = Param(Level.ONE)\nn = Int(0, limit(top=P), init=0)\n"
+    model = model_of(module, body + "@action\ndef step(self):\n    require(self.L is Level.ALL)\n    self.n = 3")
+    instance = model(L="ALL")
+    assert [step.state["n"] for step in instance.successors(instance.initial_states()[0])] == [3]
+
+
 @pytest.mark.parametrize("test", ["P is not None", "'p' in T", "T['q'] == 2", "len(T) == 2", "P.default == 3"])
 def test_a_declaration_can_test_what_is_the_same_for_all_values(model_of, test):
     model = model_of("P = Param(3); T = {'p': P, 'q': 2}", f"n = Set(Int(0, 3), init={{P}} if {test} else set())")

@@ -43,7 +43,7 @@ class M(Model):
     [
         "self.log.append(self.queue[n].pop(0))",
         "self.store(self.queue[n].pop(), len(self.queue[n]))",
-        "old = self.log; self.count(old, second=self.log.pop())",
+        "old = list(self.log); self.count(old, second=self.log.pop())",
         "self.network.send(self.Note(dst=n, value=self.log.pop(0)))",
         "a, b = (2 // item for item in self.log); self.store(a, b)",
         "a, *rest = (item + 1 for item in self.log); self.x = a + len(rest)",

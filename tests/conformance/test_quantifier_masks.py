@@ -20,6 +20,8 @@ from quorate.compiler.speculation_safety import can_speculate
 from quorate.language.state import State
 from quorate.language.types import SetType
 
+pytestmark = pytest.mark.usefixtures("ascending_sets")
+
 CONDITIONS, PAIRS, GUARDS, STATES = 12, 4, 3, 25
 DECLARATIONS = """
 class M(Model):

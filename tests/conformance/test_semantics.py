@@ -114,20 +114,20 @@ self.log = (*self.log[:2], *[self.x % 4], *[3][:self.x])
 self.x = self.log[0] = n = self.log[-1]
 self.one = n + 3
 # snapshots
-old = self.log
+old = list(self.log)
 self.log.append(3)
 self.x = len(old)
 self.one = 5
 # a loop over what it changes
-for v in self.log:
+for v in list(self.log):
     if len(self.log) < 4:
         self.log.append(v)
 # a loop over items it changes
-for k, v in self.by_choice.items():
+for k, v in dict(self.by_choice).items():
     self.by_choice[0] = 3
     self.by_choice[k] = v
 # a loop over values it changes
-for v in self.votes.values():
+for v in [set(votes) for votes in self.votes.values()]:
     self.x = len(v)
     self.votes[i].add(i)
 # short circuit
@@ -564,6 +564,8 @@ class M(Model):
 
 
 OTHER_TYPES = """
+from copy import deepcopy
+
 class M(Model):
     Server = Node(2)
     Small = Int(0, 3)
@@ -581,10 +583,10 @@ class M(Model):
     @action(up=Bool())
     def sequences(self, up):
         if up:
-            self.long = self.log
+            self.long = deepcopy(self.log)
             self.long.append(len(self.log) * 2)
         else:
-            self.log = self.long
+            self.log = deepcopy(self.long)
 
     @action(up=Bool())
     def sets(self, up):
@@ -596,18 +598,18 @@ class M(Model):
     @action(up=Bool())
     def bags(self, up):
         if up:
-            self.more = self.bag
+            self.more = deepcopy(self.bag)
             self.more.add(4 if self.found is None else 2)
         else:
-            self.bag = self.more
+            self.bag = deepcopy(self.more)
 
     @action(i=Server, up=Bool())
     def maps(self, i, up):
         if up:
-            self.sums = self.counts
+            self.sums = deepcopy(self.counts)
             self.sums[i] += 2
         else:
-            self.counts = self.sums
+            self.counts = deepcopy(self.sums)
 
     @action(up=Bool())
     def options(self, up):

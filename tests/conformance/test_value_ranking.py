@@ -4,6 +4,8 @@ import random
 
 import pytest
 
+pytestmark = pytest.mark.usefixtures("ascending_sets")
+
 TEXT = """
 class M(Model):
     class Color(Enum):

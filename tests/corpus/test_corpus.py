@@ -141,7 +141,7 @@ def follow_suggestions(report, capsys):
         assert code in VERDICTS, f"{command}\n{err}"
 
 
-PICKS_BY_ORDER = {"a08_lwt_paxos.py", "b01_caspaxos.py", "c01_hyparview.py", "c08_ben_or.py"}
+PICKS_BY_ORDER = {"a08_lwt_paxos.py", "c01_hyparview.py", "c08_ben_or.py"}
 """The models that take the first of several candidates in the order of the nodes."""
 
 

@@ -1,4 +1,5 @@
-"""The shipped models and the starters mean the same in compiled code as in Python, so none has warning Q910 or Q912."""
+"""The shipped models and the starters compile completely, without a warning: none shares an object that changes, or
+depends on the order of a set."""
 
 from pathlib import Path
 
@@ -20,5 +21,7 @@ def test_there_are_starters():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SPECS)
-def test_a_model_has_no_warning(name):
-    assert ModelBuild(with_history(find_model(SPECS[name])())).object_warnings() == ()
+def test_a_model_compiles_without_a_warning(name):
+    build = ModelBuild(with_history(find_model(SPECS[name])()))
+    assert build.fallback() is None
+    assert build.object_warnings() == ()

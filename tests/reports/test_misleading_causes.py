@@ -229,17 +229,18 @@ class Gossip(Model):
     def gossip(self, a, b):
         require(a != b)
         if self.style == 0:
-            self.known[b] = self.known[a]
+            self.known[b] = set(self.known[a])
         elif self.style == 1:
             self.known[b] |= self.known[a]
         elif self.style == 2:
             self.known[b].add(0)
         elif self.style == 3:
-            self.known[a] = self.known[b] = self.known[a] | self.known[b] | {0}
+            both = self.known[a] | self.known[b] | {0}
+            self.known[a], self.known[b] = both, set(both)
         elif self.style == 4:
             self.rounds[a] = len(self.known[b])
         elif not self.known[b]:
-            self.known[b] = self.known[a]
+            self.known[b] = set(self.known[a])
         self.rounds[a] = 1
 
     @invariant

@@ -50,7 +50,7 @@ class ListUses:
     def _carriers(self, node: Any, parent: Any) -> list[Any] | None:
         """Return the nodes to which `parent` passes on the order of `node`, or None if it may observe that order."""
         match parent:
-            case ir.Operate(_, "len"):
+            case ir.Operate(_, "len" | "ascending" | "descending"):
                 return []
             case ir.Operate(_, "contains" | "count", (_, item)) if item is not node:
                 return []
@@ -60,7 +60,13 @@ class ListUses:
                 return [] if parent.is_multiset else self._reads[slot]
             case ir.Convert(SeqType() | OptionType(of=SeqType())):
                 return [parent]
-            case ir.Do() | ir.Choose() | ir.Elements() | ir.Loop() | ir.Operate(_, "concat"):
+            case (
+                ir.Do()
+                | ir.Choose()
+                | ir.Elements()
+                | ir.Loop()
+                | ir.Operate(_, "concat" | "combinations" | "permutations")
+            ):
                 return [parent]
             case ir.Fold(_, "seq") if isinstance(node, ir.Loop):
                 return [parent]

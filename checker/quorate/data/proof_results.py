@@ -114,7 +114,7 @@ class ProofResult(Renderable):
     cut_short: tuple[str, ...] = ()
     """The steps after the induction that Ctrl-C or the time limit ended or prevented."""
     warnings: tuple[Diagnostic, ...] = ()
-    """The places where the compiled code that the proofs are about may differ from plain Python (Q910, Q912)."""
+    """The places where the code uses a Map like a dict (Q913)."""
     fixed_constants: tuple[Diagnostic, ...] = ()
     """The constants that fix a number of nodes or an integer range, each with the edit that frees it."""
     omits_losses: bool = False

@@ -61,9 +61,9 @@ def in_plain_python(model: Model, interpreter: Callable[[Model], PlainInterprete
 
 @contextmanager
 def fixed_set_order(model: Model) -> Iterator[None]:
-    """Make the model's functions iterate over Python's own sets in ascending order, as over those of the state.
+    """Make the model's functions iterate over Python's own sets in ascending order, as compiled code does.
 
-    Python allows any order, so a difference counts only if it remains under this one. The change is slow, and can
+    The order can decide whether an invariant is false or fails, and both are violations. The change is slow, and can
     wait until a difference has been found.
     """
     # Imported lazily, because most rechecks find no difference.

@@ -20,7 +20,6 @@ from quorate.execution.explanation.explain_violation import with_notes
 from quorate.execution.explanation.reason import Reason
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.native_run import Execution
-from quorate.execution.plain_python import fixed_set_order, in_plain_python
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.execution.replay_recorded import (
     adapt_foreign_trace,
@@ -45,7 +44,7 @@ from quorate.language.transform.generated_steps import explain_lock_cycle, step_
 from quorate.language.types import loss_actions
 
 if TYPE_CHECKING:
-    from quorate.compiler.build import ModelBuild
+    pass
 
 MAX_STATES = 5_000
 """The maximum number of states searched to decide whether the goal of a `recoverable` property is reachable."""
@@ -56,13 +55,12 @@ RUNTIME_CHECK_FAULTS = ("loop", "type")
 def rerun(model: Model, recorded: Trace) -> Rerun:
     """Replay the actions and arguments of the trace `recorded` in `model`, and report whether it still reproduces.
 
-    States are recomputed. If the model has gained or lost variables, only the shared variables are compared. If
-    compiled code may differ from plain Python (Q910, Q912), the trace reproduces if it does in either.
+    States are recomputed. If the model has gained or lost variables, only the shared variables are compared.
     """
     # Imported lazily for speed.
     from quorate.compiler.build import ModelBuild
 
-    model = model_for_trace(model, dataclasses.replace(recorded, only_in=""))
+    model = model_for_trace(model, recorded)
     build = ModelBuild(model)
     if recorded.fault is not None and recorded.fault.kind in RUNTIME_CHECK_FAULTS:
         # Only instrumented code detects this error, and the fallback instruments it.
@@ -70,28 +68,11 @@ def rerun(model: Model, recorded: Trace) -> Rerun:
     with suppress(LoadError):
         # Only the compiler knows which properties must be evaluated for each candidate of a pick.
         build.fallback()
-    result = replay_trace(model, recorded)
-    is_compiled = isinstance(result.outcome, Still)
-    if (is_compiled and not recorded.only_in) or not _has_warned_actions(build):
-        return result
-    with fixed_set_order(model):
-        in_python = replay_trace(in_plain_python(model), recorded)
-    match result.outcome, in_python.outcome:
-        case Still(trace), Blocked() | Gone():
-            return dataclasses.replace(result, outcome=Still(dataclasses.replace(trace, only_in="compiled")))
-        case _, Still(trace) if not is_compiled:
-            return dataclasses.replace(in_python, outcome=Still(dataclasses.replace(trace, only_in="python")))
-    return result
-
-
-def _has_warned_actions(build: ModelBuild) -> bool:
-    with suppress(LoadError):
-        build.object_warnings()
-    return bool(build.model._object_findings.warned_actions)
+    return replay_trace(model, recorded)
 
 
 def replay_trace(model: Model, recorded: Trace) -> Rerun:
-    """Like `rerun`, but with the model's own interpreter alone."""
+    """Like `rerun`, for a model that has been prepared."""
     if recorded.source is None and recorded.kind == "run":
         recorded = adapt_foreign_trace(model, recorded)
     first = recorded.steps[0].state

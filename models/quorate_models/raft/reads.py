@@ -103,7 +103,7 @@ class Reads(StateMachines):
         require(i == self.reader and self.may_answer(i))
         self.answered += 1
         if len(self.machine[i]) > len(self.acknowledged):
-            self.acknowledged = self.machine[i]
+            self.acknowledged = list(self.machine[i])
         self.forget_read()
 
     def may_read(self, i):

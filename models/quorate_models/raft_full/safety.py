@@ -51,12 +51,12 @@ class Safety(Protocol):
         self.read_must_see[i] = 0
         if role == Role.LEADER:
             self.elected[self.current_term[i]].add(i)
-            self.leader_log[self.current_term[i]] = self.log[i]
+            self.leader_log[self.current_term[i]] = list(self.log[i])
 
     def append_entry(self, i, entry):
         """Also record the entry."""
         super().append_entry(i, entry)
-        self.leader_log[self.current_term[i]] = self.log[i]
+        self.leader_log[self.current_term[i]] = list(self.log[i])
 
     def commit(self, i, n):
         """Also record the commitment."""

@@ -57,7 +57,7 @@ class Disks(Model):
     @action(s=Server)
     def save(self, s):
         require(self.backup != self.disk[s])
-        self.backup = self.disk[s]
+        self.backup = dict(self.disk[s])
 
     @step_invariant
     def never_erased(self, new):

@@ -94,7 +94,7 @@ def test_missing_key_is_a_runtime_error():
         ("self.n = DEEP[1][2]", "Q310", "TABLE[a, b]"),
         ("fares = FARES", "Q310", "constant collection"),
         ("self.n = FARES.pop(1)", "Q503", "declare a state variable"),
-        ("for one in SEEN: self.n = one", "Q111", "a tuple"),
+        ("for one in SEEN: self.n = one", "Q111", "sorted("),
     ],
 )
 def test_unsupported_table_operation_gets_a_hint(tmp_path, body, code, cure):

@@ -5,7 +5,6 @@ import re
 import pytest
 from lint_file import lint
 
-from quorate import check
 from quorate.analyses.prove.parameterized.parametric_model import parameterize_model
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.diagnostics.errors_page import documented_entries
@@ -35,8 +34,6 @@ def written(tmp_path):
 def found_in(path, entry):
     if entry.code == "Q911":
         return [ModelBuild(find_model(str(path))).fallback().note]
-    if entry.code == "Q914":
-        return check(find_model(str(path))).python_warnings
     if entry.free_parameter is None:
         return lint(str(path))
     with pytest.raises(LoadError) as refused:

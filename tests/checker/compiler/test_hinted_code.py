@@ -49,7 +49,6 @@ CASES = {
     "x = «self.cache.get(w, 0)»": [],
     "x = [«self.cache.values()»]": [],
     "x = «zip(self.items, self.log)»": [],
-    "x = list(«reversed(self.seen)»)": [],
     "x = list(«reversed(enumerate(self.items))»)": [],
     "x = list(enumerate(«(k for k in self.items)»))": [],
     "x = next(«[k for k in self.items]»)": [],

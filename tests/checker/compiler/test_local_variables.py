@@ -80,18 +80,21 @@ def diagnostics(tmp_path):
         ("self.promote_past(n, self.peer[n])", True),
         ("me = self.peer[n]\nfor k in set(self.N) - {n}:\n self.follow(k, me)", False),
         ("me = self.peer[n]\nfor k in [k for k in self.N if k != n]:\n self.follow(k, me)", False),
-        ("for k in self.group - {n}:\n me = self.peer[n]\n self.promote(k)\n self.x = me.term\n n = k", True),
+        (
+            "for k in [k for k in self.N if k != n]:\n me = self.peer[n]\n self.promote(k)\n self.x = me.term\n n = k",
+            True,
+        ),
         ("for k in self.N:\n me = self.peer[k]\n if k != n: self.promote(n)\n self.x = me.term", False),
     ],
 )
-def test_a_read_gets_a_warning_if_an_alias_would_give_another_value(diagnostics, body, is_stale):
-    assert [item.code for item in diagnostics(body)] == ["Q910"] * is_stale
+def test_a_read_is_left_to_cpython_if_an_alias_would_give_another_value(diagnostics, body, is_stale):
+    assert [item.code for item in diagnostics(body)] == ["Q509"] * is_stale
 
 
-def test_a_passing_check_shows_the_warning_with_both_lines(diagnostics, quorate, tmp_path):
+def test_a_passing_check_shows_the_note_with_both_lines(diagnostics, quorate, tmp_path):
     diagnostics("me = self.peer[n]\nself.peer[n].term = 1\nself.x = me.term")
     output = " ".join(quorate("check", tmp_path / "m.py", "--no-z3").out.split())
-    assert "me from line 13 is a snapshot, but in Python it would see the change in line 14" in output
+    assert "line 14: this may change an object that has a second name from line 13" in output
 
 
 @pytest.mark.parametrize(

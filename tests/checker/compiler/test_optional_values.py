@@ -79,7 +79,7 @@ class Held(Base):
     def fill(self, n):
         require(self.one is None or self.one.valid)
         self.one = self.Entry(value=1, valid=True, inner=None)
-        self.each[n] = self.one
+        self.each[n] = self.one._replace()
 
     @action(n=Base.N)
     def expire(self, n):

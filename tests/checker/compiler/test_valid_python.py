@@ -173,7 +173,7 @@ self.count |= {1: 2}
 assert self.count[1] == 2
 
 self.log += self.seen
-assert self.log == [1, 2, 1, 2]
+assert self.log in ([1, 2, 1, 2], [1, 2, 2, 1])
 """,
     "collections": """
 assert self.log[self.flag] == 2

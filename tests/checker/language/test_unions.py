@@ -309,7 +309,7 @@ class Cache(Model):
     def use(self, k):
         require(self.entry is not None)
         self.entry.users.add(k)
-        self.of[k] = self.entry
+        self.of[k] = self.entry._replace(users=set(self.entry.users))
 
     @action(k=Key)
     def expire(self, k):

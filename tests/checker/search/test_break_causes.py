@@ -150,7 +150,7 @@ class M(Model):
     @action(a=Acceptor, v=Value)
     def accept(self, a, v):
         self.votes[a].add(v)
-        self.last[a] = max(self.votes[a], key=lambda other: 0)
+        self.last[a] = max([v for v in self.Value if v in self.votes[a]], key=lambda other: 0)
     @invariant
     def few(self):
         return sum(len(self.votes[a]) for a in self.Acceptor if self.last[a] is not None) <= {most}

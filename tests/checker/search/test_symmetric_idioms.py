@@ -16,6 +16,8 @@ from quorate.search.symmetry import reduction
 from quorate.search.symmetry.smt_check import prove_symmetric
 from quorate.search.symmetry.static_check import find_asymmetries
 
+pytestmark = pytest.mark.usefixtures("ascending_sets")
+
 MODEL = """\
 from quorate import *
 class M(Model):

@@ -1,4 +1,4 @@
-"""Every report has the warnings about implicit copies, and both rewrites of each hint end them."""
+"""No command compiles an action whose copy can miss a write, and both rewrites of such an action compile."""
 
 import textwrap
 from pathlib import Path
@@ -30,7 +30,7 @@ class M(Model):
     def step(self, n):
 """
 SNAPSHOT = "old = self.group\nself.group.add(n)\nself.grew = n not in old"
-WARNING = "old from line 20 is a snapshot, but in Python it would see the change in line 21"
+NOTE = "this may change an object that has a second name from line 20"
 SUITE = (
     '[[check]]\nmodel = "m.py"\nverdict = "holds"\n\n[[check]]\nmodel = "m.py"\nengine = "prove"\nverdict = "proved"\n'
 )
@@ -52,120 +52,77 @@ def write(tmp_path, monkeypatch):
         "check m.py --format junit",
         "check m.py --format github",
         "check m.py --report page.html",
-        "check m.py --reduce",
         "check m.py --along step(n1),...",
-        "check m.py --store states",
         "simulate m.py --walks 5",
-        "prove m.py",
-        "prove m.py --format json",
-        "prove m.py --engine bmc --max-depth 2",
-        "test",
-        "test --format json",
-        "test --format junit",
-        "test --format github",
     ],
 )
-def test_every_report_has_the_warning(write, quorate, command):
+def test_every_report_of_a_search_has_the_note(write, quorate, command):
     write(SNAPSHOT)
     outcome = quorate(*command.split())
-    report = Path("page.html").read_text() if "--report" in command else outcome.out
-    assert WARNING in " ".join(report.split())
+    report = Path("page.html").read_text() if "--report" in command else outcome.out + outcome.err
+    assert NOTE in " ".join(report.split())
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize(
+    "command",
+    ["prove m.py", "prove m.py --engine bmc --max-depth 2", "check m.py --reduce", "check m.py --store states"],
+)
+def test_an_analysis_of_compiled_code_refuses_the_model(write, quorate, command):
+    write(SNAPSHOT)
+    outcome = quorate(*command.split())
+    assert outcome.code == 150
+    assert "Q509" in outcome.err
 
 
 @pytest.mark.slow
-def test_a_suite_repeats_the_warning_for_a_reused_result_and_loses_no_claim(write, quorate):
+def test_a_suite_reuses_no_proof_after_an_edit_that_drops_the_copy(write, quorate):
     write(SNAPSHOT.replace("= self.group", "= set(self.group)"))
     assert quorate("test", "--update").code == 0
     write(SNAPSHOT)
-    for _ in range(2):
-        outcome = quorate("test")
-        assert outcome.code == 0
-        assert WARNING in " ".join(outcome.out.split())
-        assert WARNING in Path("quorate-out/test-report.html").read_text()
+    assert quorate("test").code != 0
 
 
 @pytest.mark.parametrize(
-    ("body", "hinted", "with_copy", "as_in_python"),
+    ("body", "with_copy", "as_in_python"),
     [
         (
             SNAPSHOT,
-            "bind set(self.group)",
             "old = set(self.group)\nself.group.add(n)\nself.grew = n not in old",
             "self.group.add(n)\nself.grew = n not in self.group",
         ),
         (
             "me = self.peer[n]\nself.peer[n].term = 1\nself.grew = me.term == 0",
-            "bind self.peer[n]._replace()",
             "me = self.peer[n]._replace()\nself.peer[n].term = 1\nself.grew = me.term == 0",
             "self.peer[n].term = 1\nself.grew = self.peer[n].term == 0",
         ),
         (
             "peers = self.peer\nself.peer[n].term = 1\nself.grew = peers[n].term == 0",
-            "bind deepcopy(self.peer)",
             "peers = deepcopy(self.peer)\nself.peer[n].term = 1\nself.grew = peers[n].term == 0",
             "self.peer[n].term = 1\nself.grew = self.peer[n].term == 0",
         ),
         (
             "old = self.peer\nself.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nrequire(old[n].term)",
-            "bind deepcopy(self.peer)",
             "old = deepcopy(self.peer)\nself.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nrequire(old[n].term)",
             "self.peer[n] = self.Peer(0)\nself.peer[n].term = 1\nrequire(self.peer[n].term)",
         ),
         (
             "for p in self.peer.values():\n    self.peer[n].term = 1\n    self.grew = p.term == 0",
-            "iterate over deepcopy(self.peer).values()",
             "for p in deepcopy(self.peer).values():\n    self.peer[n].term = 1\n    self.grew = p.term == 0",
             "for k in self.N:\n    self.peer[n].term = 1\n    self.grew = self.peer[k].term == 0",
         ),
         (
-            "self.sent = self.group\nself.group.add(n)",
-            "store set(self.group)",
-            "self.sent = set(self.group)\nself.group.add(n)",
-            "self.group.add(n)\nself.sent = self.group",
-        ),
-        (
             "for k in self.sent:\n    self.sent.discard(k)",
-            "iterate over list(self.sent)",
             "for k in list(self.sent):\n    self.sent.discard(k)",
             "for k in self.N:\n    if k in self.sent:\n        self.sent.discard(k)",
         ),
     ],
 )
-def test_either_rewrite_ends_the_warning_and_compiles(write, body, hinted, with_copy, as_in_python):
+def test_either_rewrite_compiles(write, body, with_copy, as_in_python):
     def findings(text):
         write(text)
         return [item for item in lint("m.py") if not item.code.startswith("Q90")]
 
-    [warning] = findings(body)
-    assert hinted in warning.hint
+    assert {item.code for item in findings(body)} == {"Q509"}
     assert findings(with_copy) == []
     assert findings(as_in_python) == []
-
-
-@pytest.mark.parametrize(
-    "body",
-    [
-        "self.peer[n].term = 1\nfor k in self.N:\n    self.peer[k] = self.peer[n]{}",
-        "me, k = self.peer[n]{}, n\nself.peer[k].term = 1\nself.grew = me.term == 0",
-    ],
-)
-def test_a_hint_describes_the_copy_of_a_record_that_it_cannot_name(write, body):
-    def hints(suffix):
-        write(body.format(suffix))
-        return [item.hint for item in lint("m.py") if item.code.startswith("Q91")]
-
-    [hint] = hints("")
-    assert " a copy made with ._replace()" in hint
-    assert hints("._replace()") == []
-
-
-@pytest.mark.slow
-def test_a_suite_searches_again_if_an_edit_keeps_the_ir_but_changes_the_meaning_in_python(write, quorate):
-    Path("quorate.toml").write_text('[[check]]\nmodel = "m.py"\n')
-    body = "old = self.group\nif self.grew:\n    {}\nelse:\n    {}\nself.grew = n in old"
-    in_place, rebinding = "self.group |= {n}", "self.group = self.group | {n}"
-    write(body.format(in_place, rebinding))
-    quorate("test")
-    assert "1 reused" in quorate("test").out
-    write(body.format(rebinding, in_place))
-    assert "reused" not in quorate("test").out

@@ -4,23 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
-from dataclasses import replace
 
 from quorate.analyses.check.recheck.budget import RecheckBudget
-from quorate.analyses.check.recheck.recheck import AUDIT_WORK, DEFAULT_WORK, WARNED_WORK, recheck
+from quorate.analyses.check.recheck.recheck import AUDIT_WORK, DEFAULT_WORK, recheck
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError
 from quorate.data.results import CheckResult
-from quorate.data.trace import Trace
 from quorate.execution.plain_python import fixed_set_order
 from quorate.host.deadline import Deadline
 from quorate.language.inspection.sparse_networks import fits_kernel
-from quorate.language.objects.constants import Constants
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.engine import SearchEngine
-from quorate.search.exploration import Exploration
 from quorate.search.options import SearchOptions
 
 
@@ -34,9 +30,8 @@ def with_recheck(
     *,
     is_partial: bool,
 ) -> CheckResult:
-    """Attach the second opinion of plain Python. Raises InternalError if no warning explains a difference."""
-    warned = build.model._object_findings.warned_actions
-    units = AUDIT_WORK if options.audit else WARNED_WORK if warned else DEFAULT_WORK
+    """Attach the second opinion of plain Python. Raises InternalError if it differs from the search."""
+    units = AUDIT_WORK if options.audit else DEFAULT_WORK
 
     def run() -> CheckResult:
         return recheck(
@@ -46,29 +41,12 @@ def with_recheck(
             RecheckBudget(units, deadline),
             search=None if search is None else _KernelView(build, search),
             is_partial=is_partial,
-            warned=warned,
-            find_lasso=lambda prop: _lasso_on_objects(build, prop, options),
         )
 
     with suppress(InternalError):
-        if (rechecked := run()).verdict == result.verdict and rechecked.properties == result.properties:
-            return rechecked
+        return run()
     with fixed_set_order(build.model):
         return run()
-
-
-def _lasso_on_objects(build: ModelBuild, prop: Property, options: SearchOptions) -> Trace | None:
-    """Search again with the warned actions on plain objects, since the recheck decides liveness without a trace."""
-    model = type(build.model)(**build.model._meta.parameters_in_use)
-    on_objects = ModelBuild(model, build.cache_dir, interpreted=build.model._object_findings.warned_actions)
-    selected = tuple(item for item in model._meta.model_properties() if item.name == prop.name)
-    constants = Constants(model)
-    try:
-        with Exploration(on_objects, selected, replace(options, on_progress=None), may_interpret=True) as run:
-            trace = run.result().trace
-    finally:
-        constants.restore()
-    return None if trace is None else replace(trace, only_in="python")
 
 
 class _KernelView:
@@ -88,9 +66,6 @@ class _KernelView:
     def state(self, number: int) -> State:
         assert self._store is not None
         return self._decode(self._store.state(number))
-
-    def path_to(self, number: int) -> list[State]:
-        return list(map(self._decode, self._search.path_to(number)))
 
     def _decode(self, words: tuple[int, ...]) -> State:
         return self._search.kernel.codec.decode(words, self._variables)

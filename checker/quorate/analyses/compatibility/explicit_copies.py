@@ -1,6 +1,6 @@
 """The explicit copies in the shipped models, which searches up to format 5 and baselines up to version 7 omit.
 
-Releases up to 1.3.0 shipped these statements without the copy, and compiled code made it anyway. Omitting it keeps the
+Earlier releases shipped these statements without the copy, and compiled code made it anyway. Omitting it keeps the
 stored searches and baselines of those releases valid. Quote no further model source here.
 """
 
@@ -30,12 +30,38 @@ IMPLICIT_FORMS = {
         ),
     },
 }
-"""For the name of a method, its statements with a copy, and each of them without the copy."""
+"""For the name of a method, its statements with a copy, and each of them without the copy, as up to 1.3.0."""
+SHARING_STORES = {
+    "answer": ["self.acknowledged = list(self.machine[i])"],
+    "append_entry": ["self.leader_log[self.current_term[i]] = list(self.log[i])"],
+    "become": ["self.leader_log[self.current_term[i]] = list(self.log[i])"],
+    "commit_history": ["self.committed = list(self.history[i])"],
+    "end_period": ["self.due = set(self.alive)"],
+    "meet": ["self.had[s] = set(both)"],
+    "next_round": ["self.knew = set(self.knows)"],
+    "replicate": ["self.data[i] = set(self.data[self.owner[i]])"],
+    "take_over": ["self.history[f] = list(self.history[i])", "self.received[f] = list(self.history[i])"],
+}
+"""For the name of a method, its stores that had no copy up to 1.6.0. Without the copy, they now get error Q510."""
 
 
-def released_form(function: FunctionType, tree: ast.FunctionDef, model_class: Any) -> ast.FunctionDef:
+def released_form(
+    function: FunctionType, tree: ast.FunctionDef, model_class: Any, *, shares_stores: bool = True
+) -> ast.FunctionDef:
     """Return the syntax tree of a model's function as earlier releases had it."""
-    return _without_explicit_copies(function, with_released_loops(function, tree, model_class), model_class)
+    tree = _without_explicit_copies(function, with_released_loops(function, tree, model_class), model_class)
+    return _with_sharing_stores(tree) if shares_stores and tree.name in SHARING_STORES else tree
+
+
+def _with_sharing_stores(tree: ast.FunctionDef) -> ast.FunctionDef:
+    # A user's model may give the copy another effect, such as an error for None. A resumed search therefore rechecks
+    # its states, and a suite runs its checks again.
+    stores = {ast.dump(ast.parse(store).body[0]) for store in SHARING_STORES[tree.name]}
+    restored = copy.deepcopy(tree)
+    for node in ast.walk(restored):
+        if isinstance(node, ast.Assign) and isinstance(node.value, ast.Call) and ast.dump(node) in stores:
+            [node.value] = node.value.args
+    return restored
 
 
 def _without_explicit_copies(function: FunctionType, tree: ast.FunctionDef, model_class: Any) -> ast.FunctionDef:

@@ -34,13 +34,21 @@ parameters and body. Each body evaluates every parameter once, so inlining it do
 class Format5Fingerprints(Fingerprinter):
     """The fingerprints of formats 4 and 5, which cover the shipped models as earlier releases had them."""
 
+    shares_stores = True
+
     def _classes(self) -> Iterable[type]:
         return [base for base in super()._classes() if self.model._keeps_history or not is_history_subclass(base)]
 
     def _source(self, function: FunctionType) -> SourceFunction:
         source = super()._source(function)
-        tree = released_form(function, source.tree, type(self.model))
+        tree = released_form(function, source.tree, type(self.model), shares_stores=self.shares_stores)
         return source if tree is source.tree else dataclasses.replace(source, tree=tree)
+
+
+class Format5WithStoredCopies(Format5Fingerprints):
+    """The format 5 fingerprints of a model that has not needed an edit for error Q510."""
+
+    shares_stores = False
 
 
 class Format3Fingerprints(Format5Fingerprints):

@@ -87,7 +87,11 @@ class SearchDirectory:
 
     def _load_old_metadata(self, meta: dict[str, Any], version: int, resume: bool) -> dict[str, Any]:
         """Validate the metadata of an older format, and return it in format 4 or 5. `finish_migration` follows."""
-        from quorate.analyses.disk_search.old_fingerprints import OLD_FINGERPRINTS, Format5Fingerprints
+        from quorate.analyses.disk_search.old_fingerprints import (
+            OLD_FINGERPRINTS,
+            Format5Fingerprints,
+            Format5WithStoredCopies,
+        )
 
         key = self.make_key(Format5Fingerprints)
         if version == 1:
@@ -104,6 +108,11 @@ class SearchDirectory:
             self._require_resumable(self._describe_old_mismatch(meta, OLD_FINGERPRINTS[version]), resume)
             meta = {**meta, **key, "format": UNVALIDATED_FORMAT}
             self.write_json(METADATA_FILE, meta)
+        elif describe_mismatch(meta, unedited := self.make_key(Format5WithStoredCopies)) is None:
+            key = unedited
+        elif meta.get("revalidate_from") is None:
+            # The model has gained a copy, which must not make a stored step fail.
+            meta = {**meta, "revalidate_from": 0}
         self._require_resumable(describe_mismatch(meta, key), resume)
         return meta
 

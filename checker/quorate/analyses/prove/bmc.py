@@ -31,7 +31,6 @@ from quorate.data.reasons.unproved import DepthBoundReached, NumberMayOverflow, 
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst_verdict
-from quorate.execution.compiled_only import with_compiled_only_marks
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import stop_signal
 from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild
@@ -83,7 +82,7 @@ def bounded_check(
     ended = time.perf_counter()
     results = tuple(progress.results(selected, max_depth))
     violated = [result.verdict for result in results if isinstance(result.verdict, Violated)]
-    result = CheckResult(
+    return CheckResult(
         model=type(model).__name__,
         parameters=model._meta.parameter_values,
         verdict=worst_verdict((*violated, Inconclusive(progress.inconclusive_reason(max_depth)))),
@@ -97,7 +96,6 @@ def bounded_check(
         scope=instance_scope(model),
         counted="no states",
     )
-    return with_compiled_only_marks(result, model)
 
 
 @dataclass

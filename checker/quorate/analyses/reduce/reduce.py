@@ -16,7 +16,6 @@ from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Symmetry
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, HoldsWithinBounds, Inconclusive, Verdict, Violated, worst_verdict
-from quorate.execution.compiled_only import with_compiled_only_marks
 from quorate.execution.conditions import ConditionError, violated_constraint
 from quorate.host import shell
 from quorate.language.loading.property_selection import non_temporal_properties
@@ -163,5 +162,4 @@ def _without_coverage(result: CheckResult, build: ModelBuild, properties: tuple[
     find_warnings = lint_warnings if is_everything else hidden_bug_warnings
     warnings = find_warnings(build.model, build.system(properties))
     suspicions = tuple(warning for warning in warnings if warning.code != "Q904" and warning.span is not None)
-    result = replace(result, actions=(), coverage=(), unchanged=(), suspicions=suspicions)
-    return with_compiled_only_marks(result, build.model)
+    return replace(result, actions=(), coverage=(), unchanged=(), suspicions=suspicions)

@@ -70,4 +70,27 @@ def vote(self, i, j):
 """,
         is_limit=True,
     ),
+    Entry(
+        "Q510",
+        "object in two places of the state",
+        "In Python, both places hold one object, and a later change through either shows in both. A state is saved by "
+        "value, so a search would change only one. If you mean a copy, write it, as in `list(...)` or `deepcopy(...)`; "
+        "`dataclasses.replace` and `copy.copy` still share the collections inside an object. Otherwise, keep the "
+        "object in one place and store its key in the other.",
+        """\
+class Table(Model):
+    rows = Seq(Bool(), 2, init=[])
+    saved = Seq(Bool(), 2, init=[])
+
+    @action()
+    def begin(self):
+        self.saved = self.rows
+#       ^^^^^^^^^^^^^^^^^^^^^^
+
+    @action()
+    def insert(self):
+        require(len(self.rows) < 2)
+        self.rows.append(True)
+""",
+    ),
 )

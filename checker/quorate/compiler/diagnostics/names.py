@@ -132,9 +132,9 @@ def total(m):
     ),
     Entry(
         "Q111",
-        "iteration over a Python set",
-        "A Python set has no defined order. Iterate over a type or a Set variable, and filter with `if`. A pick with "
-        "`next`, `pop`, or `min` or `max` with `key=` is no mistake: CPython tries each candidate.",
+        "code that may depend on the order of a set",
+        "A set has no order, so a search runs this code in CPython, once for each order. To compile it, make the "
+        "element an argument of the action, or iterate over `sorted(...)` or over a type.",
         """\
 @action(i=Server, j=Server)
 def note(self, i, j):
@@ -142,6 +142,7 @@ def note(self, i, j):
 #            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^
         self.log.append(n)
 """,
+        is_limit=True,
     ),
     Entry(
         "Q112",

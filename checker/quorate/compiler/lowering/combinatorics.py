@@ -163,7 +163,14 @@ def _add_selection(ctx: LoweringContext, nest: NestedClauses, function: Any, sou
         # The values of a type are distinct. Without positions, symmetry reduction and proofs still apply.
         nest.items.extend(_add_clause(ctx, nest, source, test) for _ in range(width))
         return
+    if function is itertools.permutations and (members := _as_set(ctx, source)) is not None:
+        # The elements of a set are distinct too, and have no positions.
+        name = _bind(ctx, hoist(ctx, members, nest.setup), source)
+        nest.items.extend(_add_clause(ctx, nest, name, test) for _ in range(width))
+        return
     pool = _listed(ctx, nest, source)
+    if function is itertools.combinations and isinstance(pool, ir.Local):
+        ctx.combination_pools.add(pool.slot)
     values: dict[str, Lowered] = {"POOL": pool, "RANGE": StaticValue(range), "SIZE": length_of(ctx, pool)}
     parts = {name: _bind(ctx, value, source) for name, value in values.items()}
     if not width:
@@ -183,6 +190,13 @@ def _add_clause(ctx: LoweringContext, nest: NestedClauses, source: ast.expr, tes
 def _is_type(ctx: LoweringContext, source: ast.expr) -> bool:
     lowered = ctx.lower(source) if isinstance(source, ast.Attribute) else None
     return isinstance(lowered, StaticValue) and isinstance(lowered.value, Type)
+
+
+def _as_set(ctx: LoweringContext, source: ast.expr) -> ir.Expr | None:
+    is_value = isinstance(source, ast.Attribute | ast.Subscript | ast.BinOp | ast.SetComp)
+    is_local = isinstance(source, ast.Name) and isinstance(ctx.scope.names.get(source.id), int | ir.Expr)
+    lowered = ctx.lower(source) if is_value or is_local else None
+    return lowered if isinstance(lowered, ir.Expr) and isinstance(lowered.type, SetType) else None
 
 
 def _listed(ctx: LoweringContext, nest: NestedClauses, source: ast.expr) -> ir.Expr:

@@ -7,7 +7,7 @@ import ast
 from quorate.compiler import ir
 from quorate.compiler.local_ownership import owns_counter
 from quorate.compiler.lowering.coercion import BOOL
-from quorate.compiler.lowering.collections import defer_order_check
+from quorate.compiler.lowering.collections import defer_order_check, is_unordered
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import with_prelude
 from quorate.compiler.lowering.dict_operations import unsupported_use
@@ -17,7 +17,7 @@ from quorate.compiler.lowering.iterators import snapshot
 from quorate.compiler.lowering.local_collections import extend_local_list
 from quorate.compiler.lowering.local_dicts import CountedItems, ListedEntries, LocalDict, PartialMap, TotalMap
 from quorate.compiler.lowering.loops import lower_loops, nested_scope
-from quorate.compiler.lowering.python_containers import inherit_tags, tag_native
+from quorate.compiler.lowering.python_containers import tag_native
 from quorate.compiler.lowering.sorting import collect
 from quorate.compiler.lowering.values import check_hashable, convert, lower_value, unwrap
 from quorate.language.transform.text_templates import parse_expr
@@ -129,10 +129,8 @@ def _visits_keys_in_order(loops: Loops, key: ir.Expr) -> bool:
 
 def _key_set(ctx: LoweringContext, loops: Loops, key: ir.Expr, node: ast.AST) -> ir.Expr:
     kind = SetType(key.type)
-    domain = loops[0].domain
-    if isinstance(domain, ir.Elements):
-        # The keys that come from a Python set have no defined order either.
-        kind = inherit_tags(kind, domain.container.type)
+    # The keys that come from a set have no defined order either.
+    kind = kind if is_unordered(loops[0].domain) else tag_native(dict, kind, key.type)
     return ir.Fold(kind, "set", loops, key, None, ctx.new_site("capacity", node))
 
 

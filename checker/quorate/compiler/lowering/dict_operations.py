@@ -175,7 +175,7 @@ def _key_domain(ctx: LoweringContext, contents: DictContents, node: ast.AST) -> 
     if isinstance(keys.type, MapType):
         return ir.AllOf(keys.type.key_type)
     if isinstance(contents, CountedItems) and not ctx.keeps_counter_order:
-        # Insertion order would prevent symmetry reduction. Code that depends on the order of a Python set is an
+        # Insertion order would prevent symmetry reduction. Code that depends on the order of a set gets an
         # error, after which `lower_to_fixpoint` starts over with `keeps_counter_order`.
         ctx.has_unordered_counter = True
         keys = _lower_template(ctx, "set(keys)", node, keys=keys)

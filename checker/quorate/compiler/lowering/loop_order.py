@@ -6,7 +6,8 @@ import functools
 import itertools
 from collections import Counter
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Sequence
-from typing import Any, assert_never
+from dataclasses import replace
+from typing import Any, TypeAlias, assert_never
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, map_children, walk_ir
@@ -14,12 +15,14 @@ from quorate.compiler.lowering.conversion import conversion_operand
 from quorate.compiler.search_loops import as_search
 from quorate.compiler.speculation_safety import may_fail, node_may_fail
 from quorate.data.reasons.symmetry import AsymmetryKind
-from quorate.language.types import BagType, IntType, NetworkType, RecordType, SeqType, Type, UnionType
+from quorate.language.types import BagType, IntType, NetworkType, RecordType, SeqType, SetType, Type, UnionType
 
 COMMUTATIVE_OPERATORS = ("add", "union", "intersection", "bitor", "bitand", "bitxor", "min2", "max2", "and", "or")
 """The operators with which a loop can accumulate a result in any order."""
 SUBTRACTIVE_OPERATORS = ("sub", "difference")
 """The operators that are order-independent only if the accumulator is the first operand."""
+Region: TypeAlias = tuple[int | str, ...]
+"""The index of a variable, followed by field names. It stands for that field in every entry of the maps on the way."""
 
 
 class LoopOrder:
@@ -50,9 +53,11 @@ class LoopOrder:
             return "ends differ"
         if not all(slot in multisets or self._is_accumulator(slot) for slot in self._escaping_locals()):
             return "keeps"
-        written = {node.target.variable for node in self.body if isinstance(node, ir.Store | ir.Update)}
+        written = {_region_of(node.target) for node in self.body if isinstance(node, ir.Store | ir.Update)}
+        # The outermost regions do not overlap, so each can be independent of the order for its own reason.
+        regions = [inner for inner in written if not any(_contains(outer, inner) for outer in written - {inner})]
         keys = self._invariant_keys(skipped)
-        if not all(self._has_disjoint_accesses(index, keys) or self._writes_commute(index) for index in written):
+        if not all(self._has_disjoint_accesses(region, keys) or self._writes_commute(region) for region in regions):
             return "same place"
         return None
 
@@ -106,8 +111,8 @@ class LoopOrder:
         kind: Any = self.variables[target.variable][1]
         kind = kind.contents if isinstance(kind, NetworkType) else kind
         for step in target.path:
-            if isinstance(kind, SeqType):
-                return True
+            if isinstance(kind, SeqType | SetType):
+                return isinstance(kind, SeqType)
             kind = kind.fields[step] if isinstance(step, str) else kind.value_type
         return False
 
@@ -141,13 +146,13 @@ class LoopOrder:
 
     # -- state variables
 
-    def _has_disjoint_accesses(self, variable: int, skipped: set[Any]) -> bool:
-        """Return True if each iteration writes only its own element of a state variable, and reads only that element
+    def _has_disjoint_accesses(self, region: Region, skipped: set[Any]) -> bool:
+        """Return True if each iteration writes only its own element of a region, and reads only that element
         and those that no iteration writes.
 
         The domain may have duplicates: iterations with equal loop variables are identical, so their order is moot.
         """
-        writes = [write for write in self._writes(self.loop.body, skipped) if write[0].variable == variable]
+        writes = [write for write in self._writes(self.loop.body, skipped) if _contains(region, _region_of(write[0]))]
         unwritten = set.intersection(*(keys for _, keys in writes))
         kind = self.loop.domain.type
         if isinstance(kind, IntType) and any(self._indexes_sequence(target) for target, _ in writes):
@@ -156,7 +161,7 @@ class LoopOrder:
                 return False
             unwritten = set()
         positions = [set(self._positions_of(list(map(_path_key, target.path)))) for target, _ in writes]
-        positions += [set(self._positions_of(path, unwritten)) for path in _read_paths(self.loop.body, variable)]
+        positions += [set(self._positions_of(path, unwritten)) for path in _read_paths(self.loop.body, region)]
         # The keys (i, a) and (b, i) of two iterations can be equal, so the loop variable must have a common position.
         return bool(set.intersection(*positions))
 
@@ -176,6 +181,9 @@ class LoopOrder:
         """Yield each target that `body` writes, with the keys from which the loop variable then differs."""
         for statement in body:
             match statement:
+                case ir.Update(ir.Target(SetType(capacity=None)) as target, "add" | "discard", (element,), site):
+                    # Such a set is a map from its elements to booleans.
+                    yield replace(target, path=(*target.path, (element, site))), skipped
                 case ir.Store(target) | ir.Update(target):
                     yield target, skipped
                 case ir.For(body=inner) | ir.Block(body=inner):
@@ -215,11 +223,13 @@ class LoopOrder:
                     return self._resolve_definition(resolved.fields[list(resolved.type.fields).index(name)])
         return value
 
-    def _writes_commute(self, variable: int) -> bool:
-        """Return True if all iterations only add to a variable, only remove from it, or store the same value."""
-        reads = sum(1 for _ in _read_paths(self.loop.body, variable))
-        updates = [node for node in self.body if isinstance(node, ir.Update) and node.target.variable == variable]
-        stores = [node for node in self.body if isinstance(node, ir.Store) and node.target.variable == variable]
+    def _writes_commute(self, region: Region) -> bool:
+        """Return True if all iterations only add to a region, only remove from it, or store the same value."""
+        reads = sum(1 for _ in _read_paths(self.loop.body, region))
+        writes = [node for node in self.body if isinstance(node, ir.Store | ir.Update)]
+        writes = [node for node in writes if _contains(region, _region_of(node.target))]
+        updates = [node for node in writes if isinstance(node, ir.Update)]
+        stores = [node for node in writes if isinstance(node, ir.Store)]
         if updates:
             # If every addition tests for room, some test fails exactly if the total does not fit, in any order.
             if all(id(node) in self.guarded_insertions for node in updates):
@@ -292,16 +302,32 @@ def _access_path(value: Any) -> tuple[int | None, tuple[Any, ...]]:
     return value.index if isinstance(value, ir.Variable) else None, tuple(reversed(steps))
 
 
-def _read_paths(body: Any, variable: int) -> Iterator[tuple[Any, ...]]:
+def _region_of(target: ir.Target) -> Region:
+    return target.variable, *(step for step in target.path if isinstance(step, str))
+
+
+def _contains(outer: Region, inner: Region) -> bool:
+    return inner[: len(outer)] == outer
+
+
+def _read_paths(body: Any, region: Region) -> Iterator[tuple[Any, ...]]:
+    """Yield the path of each read that overlaps a region."""
     stack = [body]
     while stack:
         node = stack.pop()
-        root, path = _access_path(node)
-        if root == variable:
-            yield path
-            stack += [step for step in path if not isinstance(step, str)]
-        else:
+        match node:
+            case ir.Operate(_, "contains", (container, element)) if isinstance(container.type, SetType):
+                root, path = _access_path(container)
+                path += (element,)
+            case _:
+                root, path = _access_path(node)
+        if root is None:
             stack += child_nodes(node)
+            continue
+        read: Region = (root, *(step for step in path if isinstance(step, str)))
+        if _contains(region, read) or _contains(read, region):
+            yield path
+        stack += [step for step in path if not isinstance(step, str)]
 
 
 def _reads_target(target: ir.Target, value: ir.Expr) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 
 from quorate.compiler import ir
-from quorate.compiler.lowering.collections import check_iteration_order, is_python_set, pick_error
+from quorate.compiler.lowering.collections import check_iteration_order, is_unordered, pick_error
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import ZERO
 from quorate.compiler.lowering.desugar import is_view_call
@@ -22,7 +22,7 @@ def lower_next(ctx: LoweringContext, call: ast.Call, expected: Type | None) -> i
     arguments = bind_builtin_arguments(ctx, call, "next")
     source = _iterable_of(ctx, arguments["iterator"])
     loops, element = lower_elements(ctx, source)
-    if any(is_python_set(loop.domain) for loop in loops) and not iterates_over_dict(ctx, source):
+    if any(is_unordered(loop.domain) for loop in loops) and not iterates_over_dict(ctx, source):
         # Lowering goes on, so that the compiler still sees any other dependence on the order of the set.
         ctx.record_error(pick_error(ctx, call))
     else:

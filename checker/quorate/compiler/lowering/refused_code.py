@@ -18,7 +18,7 @@ from quorate.compiler.lowering.scope import ModelRef
 from quorate.data.errors import Diagnostic
 from quorate.language.types import NothingType
 
-CONTEXT_FREE_MISTAKES = ("Q106", "Q109", "Q111", "Q201", "Q203", "Q208", "Q209", "Q304", "Q306", "Q307", "Q313")
+CONTEXT_FREE_MISTAKES = ("Q106", "Q109", "Q201", "Q203", "Q208", "Q209", "Q304", "Q306", "Q307", "Q313")
 """The mistakes that an expression has wherever it stands. Any other error may be due to taking it out of context."""
 STATEMENTS_WITH_LOWERED_BODIES = (ast.If, ast.For, ast.While, ast.Try)
 

@@ -61,10 +61,10 @@ def find_shared_read(
 def explain_set_order(
     error: CompileError, loop: ir.For, part: Any, variables: Sequence[tuple[str, Type]], sites: Sequence[ir.Site]
 ) -> CompileError:
-    """Return the error for a loop over a Python set, with a better hint if a shared read is the only cause."""
+    """Return the error for a loop over a set, with a better hint if a shared read is the only cause."""
     shared = find_shared_read(loop, part, variables, sites)
     if shared is None:
         return error
     diagnostic = error.diagnostic
     hint = f"the loop {describe_shared_read(shared)}; {advise_on_shared_read(shared)}"
-    return CompileError(diagnostic.code, diagnostic.message, diagnostic.span, hint)
+    return CompileError(diagnostic.code, diagnostic.message, diagnostic.span, hint, is_limit=True)

@@ -26,42 +26,28 @@ class Origin(NamedTuple):
     """True if several elements of the value may be that one object."""
 
 
-class Link(NamedTuple):
-    """The statement that gives an object another name, by binding the root `holder` or storing below it."""
-
-    source: SourceNode
-    holder: Root
-    is_whole: bool = True
-    """False if the object is only a part of the assigned value."""
-
-
 class Alias(NamedTuple):
-    """Two paths that may hold one object."""
+    """Two paths that may hold one object. `link` is the statement that has given the object its second name."""
 
     one: Path
     other: Path
-    link: Link
+    link: SourceNode
 
 
 class OtherName(NamedTuple):
-    """Another `path` of an object, or of the part `below` it. `depth` is the length of the aliased path on the
-    object's own side."""
+    """Another `path` of an object, or of the part `below` it."""
 
     below: Path
     path: Path
-    link: Link
-    depth: int
+    link: SourceNode
 
 
 class Doubt(NamedTuple):
-    """A write that Python would also show through the name that `link` creates, and that the IR does not.
+    """A write that Python would also show through the name that `link` creates, and that the IR does not."""
 
-    `write` is the number of the write, and the object that has two names is at `depth` on its path.
-    """
-
-    link: Link
+    link: SourceNode
     write: int
-    depth: int
+    """The number of the write."""
 
 
 @dataclass(frozen=True)
@@ -110,7 +96,7 @@ class AliasTracker:
     def other_names(self, path: Path) -> list[OtherName]:
         """Return the other paths of the object at `path`, and of its parts."""
         return [
-            OtherName(near[len(path) :], (*far, *path[len(near) :]), link, len(near))
+            OtherName(near[len(path) :], (*far, *path[len(near) :]), link)
             for near, far, link in self._both_directions()
             if self.overlap(near, path)
         ]
@@ -142,21 +128,20 @@ class AliasTracker:
     def change(self, owner: Path, step: Step, write: int) -> None:
         """Note a write to one `step` of the object at `owner`, which makes its other copies stale there."""
         names = (name for name in self.other_names(owner) if not name.below)
-        self.add(stale=[((*name.path, step), Doubt(name.link, write, name.depth)) for name in names])
+        self.add(stale=[((*name.path, step), Doubt(name.link, write)) for name in names])
 
     # -- assignments: `hold` the value, `remove` the old object, and then `place` the value
 
-    def hold(self, origins: Iterable[Origin], link: Link, *, keeps_links: bool = False) -> None:
+    def hold(self, origins: Iterable[Origin], link: SourceNode, *, keeps_links: bool = False) -> None:
         """Bind the root `NEW` to a value. With `keeps_links`, the assignment only moves a local to another slot."""
         for origin in origins:
             held = (NEW, *origin.part)
             source = origin.source
             self.locate(source)
-            own_link = link._replace(is_whole=not origin.part)
-            aliases = [Alias(held, source, own_link)]
+            aliases = [Alias(held, source, link)]
             for name in self.other_names(source):
                 part = (*held, *name.below)
-                name_link = name.link if keeps_links else own_link._replace(is_whole=len(part) == 1)
+                name_link = name.link if keeps_links else link
                 aliases.append(Alias(part, name.path, name_link))
                 # If two parts of the source are one object, so are the two parts of its copy.
                 if name.below and len(name.path) > len(source) and self.overlap(name.path, source):
@@ -164,11 +149,11 @@ class AliasTracker:
                 elif ANY in origin.part and name.path[0] == source[0]:
                     aliases.append(Alias(part, part, name_link))
             if origin.is_repeated:
-                aliases.append(Alias(held, held, own_link))
+                aliases.append(Alias(held, held, link))
             missed = [(path, doubt) for path, doubt in self.facts.stale if self.overlap(path, source)]
             self.add(aliases, [((*held, *path[len(source) :]), doubt) for path, doubt in missed])
             if len(self.facts.aliases) > MAX_ALIASES:
-                raise TooManyAliasesError(link.source.span)
+                raise TooManyAliasesError(link.span)
 
     def remove(self, place: Path, *, only_parts: bool = False) -> None:
         """Drop the facts about what a place held. They stay if the path may denote several places."""
@@ -177,8 +162,13 @@ class AliasTracker:
         def is_gone(path: Path) -> bool:
             return len(path) >= depth and path[: len(place)] == place
 
+        def as_former(path: Path) -> Path:
+            is_moved = path[0].kind == "variable" and is_gone(path)
+            return (Root("former", path[0].number), *path[1:]) if is_moved else path
+
         if (self.facts.aliases or self.facts.stale) and is_exact(place):
-            aliases = (alias for alias in self.facts.aliases if not is_gone(alias.one) and not is_gone(alias.other))
+            renamed = (Alias(as_former(one), as_former(other), link) for one, other, link in self.facts.aliases)
+            aliases = (alias for alias in renamed if not is_gone(alias.one) and not is_gone(alias.other))
             stale = (fact for fact in self.facts.stale if not is_gone(fact[0]))
             self.facts = replace(self.facts, aliases=frozenset(aliases), stale=frozenset(stale))
 

@@ -39,7 +39,6 @@ class SourceNode(NamedTuple):
 
     function: SourceFunction
     node: ast.AST
-    is_loop: bool = False
 
     @property
     def span(self) -> Span:
@@ -90,7 +89,7 @@ class ObjectMarks:
 
     def locate(self, body: Iterable[ir.Statement], function: SourceFunction, statement: ast.stmt) -> None:
         """Attribute IR statements to a source statement, unless they come from a statement nested in it."""
-        source = SourceNode(function, _header(statement), isinstance(statement, ast.For))
+        source = SourceNode(function, _header(statement))
         for lowered in body:
             if self.sources.get(lowered) is None:
                 self.sources[lowered] = source

@@ -11,9 +11,12 @@ from quorate.language.types import OptionType, RecordType, SeqType, Type
 
 
 class Root(NamedTuple):
-    """The start of a path. A "constant" is an object outside the state, and "new" is a value that is being assigned."""
+    """The start of a path. A "constant" is an object outside the state, and "new" is a value that is being assigned.
 
-    kind: Literal["variable", "local", "iterator", "constant", "new"]
+    A path from "former" is the place in a variable that an object has left during the step.
+    """
+
+    kind: Literal["variable", "former", "local", "iterator", "constant", "new"]
     number: int
     made_by: int | None = None
     """The site of a comprehension, for the object that this root held in one of its iterations."""

@@ -4,7 +4,8 @@ Python has one object where the IR has a copy for each name. A write changes one
 The IR is exact unless it reads a stale copy, or ends the step with one in the state. Either is a *doubt*.
 
 Every binding is an `Assign` in the IR, whichever syntax it comes from, and helpers are inlined. A step starts without
-aliases, because a saved state is a tree. An expression without a rule makes every later write doubtful.
+aliases, because `shared_objects.py` refuses a model in which they would matter.
+An expression without a rule makes every later write doubtful.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from typing import Any, NamedTuple, assert_never
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import locals_read, read_set, walk_ir
-from quorate.compiler.objects.aliases import Alias, Doubt, Facts, Link, Origin, merge
+from quorate.compiler.objects.aliases import Alias, Doubt, Facts, Origin, merge
 from quorate.compiler.objects.marks import ObjectMarks, SourceNode
 from quorate.compiler.objects.origins import OriginAnalysis, has_distinct_values, has_mutable_parts
 from quorate.compiler.objects.paths import (
@@ -33,17 +34,15 @@ from quorate.compiler.objects.paths import (
     step_into,
 )
 from quorate.language.objects.cells import Cell, holds_immutable, types_along
-from quorate.language.types import BagType, NetworkType, SeqType, Type
+from quorate.language.types import BagType, NetworkType, SeqType
 
 
 class Write(NamedTuple):
     """A write, as Python makes it: it changes the object at `changed` in place, or assigns a whole variable."""
 
     source: SourceNode
-    root: Root
     changed: Cell | None
     """None for a write to a local or to a whole variable."""
-    local_type: Type | None = None
 
 
 class Provenance(OriginAnalysis):
@@ -56,14 +55,14 @@ class Provenance(OriginAnalysis):
         self.writes: dict[int, Write] = {}
         self.unexplained_writes: set[int] = set()
         """The writes that follow an expression without a rule."""
-        self.shared: list[Alias] = []
-        """The pairs of cells that may hold one object when the step ends."""
+        self.final_aliases: frozenset[Alias] = frozenset()
+        """The pairs of paths that may hold one object when the step ends."""
         self._source = start
         self._reads = _count_reads(part)
         self._is_reachable = True
         self._at_label: dict[int, Facts | None] = {}
         # For each list that Python produces lazily, the roots whose changes it would see.
-        self._watchers: dict[Root, tuple[set[Root], Link]] = {}
+        self._watchers: dict[Root, tuple[set[Root], SourceNode]] = {}
         self._assigned_variables: set[Root] = set()
         if isinstance(part, ir.PropertyIR):
             self.read(part.condition)
@@ -77,7 +76,7 @@ class Provenance(OriginAnalysis):
         self.run_block(action.body)
         if (end := self._facts) is not None:
             self.tracker.doubts.update(doubt for path, doubt in end.stale if path[0].kind in ("variable", "constant"))
-            self.shared = [alias for alias in end.aliases if alias.one[0].kind == alias.other[0].kind == "variable"]
+            self.final_aliases = end.aliases
 
     # -- control flow
 
@@ -204,10 +203,10 @@ class Provenance(OriginAnalysis):
         """Make a list stale whenever something changes that its `value` reads, since Python produces it lazily."""
         paths = (path for slot in locals_read(value) for path in self.tracker.all_paths((local(slot),)))
         watched = {path[0] for path in paths} | {Root("variable", index) for index in read_set(value)}
-        self._watchers[root] = watched, Link(self._source, root)
+        self._watchers[root] = watched, self._source
 
     def _bind(self, root: Root, origins: list[Origin], *, keeps_links: bool = False) -> None:
-        self.tracker.hold(origins, Link(self._source, root), keeps_links=keeps_links)
+        self.tracker.hold(origins, self._source, keeps_links=keeps_links)
         self.tracker.remove((root,))
         if origins:
             self.tracker.place([(root,)])
@@ -218,7 +217,7 @@ class Provenance(OriginAnalysis):
     def _write(self, statement: ir.Assign | ir.Store | ir.Update) -> None:
         if isinstance(statement, ir.Assign):
             root = local(statement.slot)
-            self.writes[id(statement)] = Write(self._source, root, None, statement.value.type)
+            self.writes[id(statement)] = Write(self._source, None)
             self._change_contents(statement, (root,))
         else:
             root = Root("variable", statement.target.variable)
@@ -232,7 +231,7 @@ class Provenance(OriginAnalysis):
             self.unexplained_writes.add(id(statement))
         for watcher, (watched, link) in self._watchers.items():
             if root in watched:
-                self.tracker.add(stale=[((watcher,), Doubt(link, id(statement), 1))])
+                self.tracker.add(stale=[((watcher,), Doubt(link, id(statement)))])
         self.tracker.forget_keys(root)
 
     def _write_state(self, statement: ir.Store | ir.Update, root: Root) -> None:
@@ -246,7 +245,7 @@ class Provenance(OriginAnalysis):
             mark.in_place and not self._rebinds(root, cell, mark.operand)
         )
         changed = cell if is_in_place else cell[:-1]
-        self.writes[id(statement)] = Write(self._source, root, changed or None)
+        self.writes[id(statement)] = Write(self._source, changed or None)
         if isinstance(statement, ir.Update):
             self._update(statement, path)
         elif is_in_place:
@@ -270,7 +269,7 @@ class Provenance(OriginAnalysis):
     def _replace(self, statement: ir.Store, path: Path) -> None:
         """Give the place at `path` another object."""
         owner, step = path[:-1], path[-1]
-        self.tracker.hold(self.origins(self.marks.write(statement).value or statement.value), self._link(path))
+        self.tracker.hold(self.origins(self.marks.write(statement).value or statement.value), self._source)
         if owner:
             self.tracker.locate(owner)
             self.tracker.change(owner, step, id(statement))
@@ -284,7 +283,7 @@ class Provenance(OriginAnalysis):
             self._read_during_change(statement, value, path)
         elements = self.elements(self.origins(value))
         self.tracker.locate((*path, SIZE))
-        self.tracker.hold(elements if has_mutable_parts(value.type) else [], self._link(path))
+        self.tracker.hold(elements if has_mutable_parts(value.type) else [], self._source)
         self.tracker.change(path, SIZE, id(statement))
         self.tracker.remove(path, only_parts=True)
         self.tracker.forget_positions(path, has_shifted=True)
@@ -293,7 +292,7 @@ class Provenance(OriginAnalysis):
     def _read_during_change(self, statement: ir.Statement, value: ir.Expr, path: Path) -> None:
         """Doubt a generator that reads the collection that it fills, as in `s.update(x + 1 for x in s)`."""
         before = self.tracker.facts
-        doubt = Doubt(Link(self._source, Root("iterator", -1)), id(statement), len(path))
+        doubt = Doubt(self._source, id(statement))
         self.tracker.add(stale=[((*name, SIZE), doubt) for name in self.tracker.all_paths(path)])
         folds = (node for node in walk_ir(value) if isinstance(node, ir.Fold) and self.marks.converted(node) is None)
         for fold in folds:
@@ -304,7 +303,7 @@ class Provenance(OriginAnalysis):
         self.tracker.locate((*path, SIZE))
         if statement.operator == "append":
             added = [origin._replace(part=(ANY, *origin.part)) for origin in self.origins(statement.arguments[0])]
-            self.tracker.hold(added, self._link(path))
+            self.tracker.hold(added, self._source)
         else:
             # A set and a bag hold copies of their elements, since these must be hashable.
             self.read(statement.arguments)
@@ -316,9 +315,6 @@ class Provenance(OriginAnalysis):
         if isinstance(statement.target.type, SeqType):
             self.tracker.forget_positions(path, has_shifted=statement.operator != "append")
         self.tracker.place(self.tracker.all_paths(path))
-
-    def _link(self, path: Path) -> Link:
-        return Link(self._source, path[0])
 
 
 def _count_reads(code: Any) -> Counter[int]:

@@ -63,7 +63,6 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         "reads": list(trace.reads),
         "is_stuck": trace.is_stuck,
         "fault": None if trace.fault is None else fault_to_data(trace.fault),
-        **({"only_in": trace.only_in} if trace.only_in else {}),
         **({"hidden": list(trace.hidden)} if trace.hidden else {}),
         **({"unhandled": [asdict(entry) for entry in trace.unhandled]} if trace.unhandled else {}),
         **({"blocked": [asdict(entry) for entry in trace.blocked]} if trace.blocked else {}),
@@ -136,7 +135,6 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "reads": read_unique_names(data, "reads"),
         "is_stuck": read_field(data, "is_stuck", bool, optional=True) or False,
         "fault": None if fault is None else fault_from_data(fault),
-        "only_in": _read_only_in(data),
         "hidden": read_unique_names(data, "hidden"),
         "unhandled": tuple(map(_unhandled_from_data, read_field(data, "unhandled", list, optional=True) or ())),
         "blocked": tuple(map(_blocked_from_data, read_field(data, "blocked", list, optional=True) or ())),
@@ -262,13 +260,6 @@ def _divergence_from_data(data: Mapping[str, Any] | None) -> VersionDivergence |
         _read_span(data),
         read_decided_by(data, "cells"),
     )
-
-
-def _read_only_in(data: Mapping[str, Any]) -> str:
-    only_in: str = read_field(data, "only_in", str, optional=True) or ""
-    if only_in not in ("", "compiled", "python"):
-        raise ValueError('only_in must be "compiled" or "python"')
-    return only_in
 
 
 def read_unique_names(data: Mapping[str, Any], key: str) -> tuple[str, ...]:

@@ -2,7 +2,8 @@
 
 A parameter raises an error for any other test, and for a lookup (`params.py`). A set or a dict may have it as a key
 only to be passed to a declaration, as in `init={limit}`. These tests are found in the source of the class bodies and
-modules that a model reads, and of the functions that they call.
+modules that a model reads, and of the functions that they call. If the analysis cannot follow a parameter through some
+code, it assumes that the result is that parameter, or holds it.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ import inspect
 import operator
 from collections import ChainMap
 from collections.abc import Iterable, Mapping, Sequence, Set
-from types import FunctionType
+from types import FunctionType, MethodType
 from typing import Any
 
 from quorate.data.errors import Diagnostic
@@ -24,10 +25,21 @@ from quorate.language.placeholders.values import parts_of, placeholders_in
 from quorate.language.source.locations import node_span
 from quorate.language.source.scopes import visible_names
 
+IDENTITY_HINT = "; if this value is never a parameter, write == in place of `is`"
+STORING_METHODS = ("add", "append", "extend", "insert", "setdefault", "update")
 _COMPUTED = Param(0)
 """A stand-in for a parameter, or an expression over one, that no module or class has a name for."""
 _DESCRIPTION = Param(0)
 """A stand-in for the name, text or class of a parameter, which even `==` compares silently."""
+
+
+class _Derived(Param):
+    """A stand-in for a value that may be a parameter, or hold one in any attribute or element. `cls` is its class, if
+    that is known."""
+
+    def __init__(self, cls: type | None = None) -> None:
+        super().__init__(0)
+        self.cls = cls
 
 
 class SilentTests:
@@ -36,7 +48,7 @@ class SilentTests:
     The analysis ignores control flow. It evaluates each expression to a list of the values that it is known to take.
     """
 
-    def __init__(self, path: str, values: Mapping[str, Any], callers: tuple[FunctionType, ...] = ()) -> None:
+    def __init__(self, path: str, values: Mapping[str, Any], callers: tuple[object, ...] = ()) -> None:
         self.errors: list[Diagnostic] = []
         self._path = path
         self._values = values
@@ -55,20 +67,29 @@ class SilentTests:
             case ast.Name(name) if name in self._values:
                 return [self._values[name]]
             case ast.Attribute(owner, name):
-                return [_attribute(value, name) for value in self._evaluate(owner)]
+                return [part for value in self._evaluate(owner) for part in self._member(value, name)]
+            case ast.Lambda():
+                return [node]
             case ast.Subscript(table, key):
                 return self._look_up(node, self._evaluate(table), key)
             case ast.Tuple(items) | ast.List(items):
-                return [tuple(map(self._evaluate_item, items))]
+                parts = tuple(_likeliest(self._evaluate(item)) for item in items)
+                # After `*`, the positions are unknown.
+                return [parts, *(_derived(parts) if any(isinstance(item, ast.Starred) for item in items) else ())]
             case ast.Set(items):
                 return [_set_of(self.evaluate_all(items))]
             case ast.Dict(keys, items):
                 values = [self._evaluate(item) for item in items]
                 unpacked = [value for key, own in zip(keys, values, strict=True) if key is None for value in own]
                 inner_keys = [part for value in unpacked for part in _elements(value)]
-                return [_set_of([*inner_keys, *self.evaluate_all(filter(None, keys))])]
-            case ast.SetComp(key) | ast.DictComp(key):
+                names = [key.value for key in keys if isinstance(key, ast.Constant)]
+                if len(names) == len(keys):
+                    return [dict(zip(names, map(_likeliest, values), strict=True))]
+                return [_set_of([*inner_keys, *self.evaluate_all(filter(None, keys))]), *_derived(values)]
+            case ast.SetComp(key):
                 return [_set_of(self._comprehend(node, key))]
+            case ast.DictComp(key, value):
+                return [_set_of(self._comprehend(node, key)), *_derived(self._comprehend(node, value))]
             case ast.ListComp(item) | ast.GeneratorExp(item):
                 return [tuple(self._comprehend(node, item))]
             case ast.NamedExpr(target, value):
@@ -80,8 +101,9 @@ class SilentTests:
             case ast.JoinedStr(parts):
                 return self.evaluate_all(parts)
             case ast.Starred(value):
-                self._reject_keyed(node, self._evaluate(value))
-                return []
+                sources = self._evaluate(value)
+                self._reject_keyed(node, sources)
+                return _derived(sources)
             case ast.BinOp() | ast.UnaryOp() | ast.BoolOp() | ast.IfExp():
                 operands = self.evaluate_all(ast.iter_child_nodes(node))
                 if isinstance(getattr(node, "op", None), ast.BitAnd | ast.BitXor | ast.Sub):
@@ -104,23 +126,34 @@ class SilentTests:
         self._locals = self._locals.parents
         return values
 
-    def _evaluate_item(self, node: ast.expr) -> Any:
-        return max(self._evaluate(node), key=_has_parameter, default=None)
+    def _member(self, owner: Any, name: str) -> list[Any]:
+        """Return the values of an attribute. This analyzes a property, and binds a method."""
+        cls = owner.cls if isinstance(owner, _Derived) else type(owner)
+        member = inspect.getattr_static(cls, name, None) if cls and not hasattr(cls, "_meta") else None
+        getter = member.fget if isinstance(member, property) else getattr(member, "func", None)
+        if isinstance(getter, FunctionType):
+            return self._enter(getter, [[owner]], {})
+        if isinstance(member, FunctionType):
+            return [MethodType(member, owner)]
+        return [_Derived() if isinstance(owner, _Derived) else _attribute(owner, name)]
 
     def _execute(self, node: ast.AST) -> None:
         """Record the bindings and the tests of a node that has no known value."""
         match node:
             case ast.FunctionDef():
                 self.evaluate_all([*node.decorator_list, node.args])
-            case ast.Lambda() | ast.Assert():
+                if self._callers:
+                    self._locals[node.name] = [node]
+            case ast.Assert():
                 pass
             case ast.ClassDef() if not self._callers:
                 # The caller analyzes each class that the model reads, with the values of its attributes.
                 self.evaluate_all(node.bases)
-            case ast.Assign([target], value) | ast.AnnAssign(target, _, ast.expr() as value):
+            case ast.Assign(_, value) | ast.AnnAssign(_, _, ast.expr() as value):
                 values = self._evaluate(value)
+                targets = node.targets if isinstance(node, ast.Assign) else [node.target]
                 # A module or a class has its actual values.
-                if self._callers:
+                for target in targets if self._callers else ():
                     self._bind(target, values)
             case ast.For(target, source, rest) | ast.comprehension(target, source, rest):
                 sources = self._evaluate(source)
@@ -131,6 +164,8 @@ class SilentTests:
                 self._bind(target, self._evaluate(ast.copy_location(ast.BinOp(target, operation, value), node)))
             case ast.Return(ast.expr() as value):
                 self._results += self._evaluate(value)
+            case ast.Yield(ast.expr() as value) | ast.YieldFrom(value):
+                self._results += _derived(self._evaluate(value))
             case ast.Match(subject, cases):
                 # Any other pattern compares with `==`.
                 if any(isinstance(part, ast.MatchSingleton | ast.MatchClass) for part in ast.walk(node)):
@@ -146,8 +181,14 @@ class SilentTests:
         match target:
             case ast.Name(name) | ast.Attribute(ast.Name("self"), name):
                 self._locals[name] = [*self._locals.maps[0].get(name, ()), *values]
-        for position, part in enumerate(getattr(target, "elts", ())):
-            self._bind(part, [item for value in values for item in _elements(value)[position : position + 1]])
+            case ast.Attribute(owner) | ast.Subscript(owner) | ast.Starred(owner):
+                self._bind(owner, _derived(values))
+        parts = getattr(target, "elts", ())
+        has_rest = any(isinstance(part, ast.Starred) for part in parts)
+        for position, part in enumerate(parts):
+            items = [item for value in values for item in _elements(value)[position : position + 1]]
+            unknown = [value for value in values if has_rest or isinstance(value, _Derived)]
+            self._bind(part, items + _derived(unknown))
 
     def _compare(self, node: ast.Compare, left: ast.expr, test: ast.cmpop, right: ast.expr) -> None:
         firsts = self._evaluate(left)
@@ -159,7 +200,7 @@ class SilentTests:
             self._reject_keyed(node, operands)
         # No parameter is None or another sentinel, so that test has the right answer.
         elif not any({type(value) for value in side} == {object} for side in (firsts, seconds)):
-            self._reject(node, operands)
+            self._reject(node, operands, IDENTITY_HINT)
 
     def _look_up(self, node: ast.expr, tables: list[Any], key: ast.expr) -> list[Any]:
         keys = self._evaluate(key)
@@ -167,21 +208,32 @@ class SilentTests:
         self._reject_keyed(node, tables)
         keys = [key.value] if isinstance(key, ast.Constant) else keys
         entries = (table.items() if isinstance(table, Mapping) else enumerate(parts_of(table)) for table in tables)
-        return [item for pairs in entries for index, item in pairs if not keys or index in keys]
+        items = [item for pairs in entries for index, item in pairs if not keys or index in keys]
+        unknown = [table for table in tables if isinstance(table, _Derived) or isinstance(key, ast.Slice)]
+        return items + _derived(unknown)
 
     def _call(self, node: ast.Call) -> list[Any]:
         arguments = [self._evaluate(argument) for argument in node.args]
-        keywords = {keyword.arg or "": self._evaluate(keyword.value) for keyword in node.keywords}
+        keywords = {keyword.arg: self._evaluate(keyword.value) for keyword in node.keywords if keyword.arg}
+        spread = [keyword.value for keyword in node.keywords if not keyword.arg]
+        if spread := spread + [argument for argument in node.args if isinstance(argument, ast.Starred)]:
+            keywords[""] = self.evaluate_all(spread)
+        passed = [value for values in (*arguments, *keywords.values()) for value in values]
+        owners: list[Any] = []
         match node.func:
-            case ast.Attribute(table, "get") if arguments:
-                return self._look_up(node, self._evaluate(table), node.args[0])
             case ast.Attribute(table, name):
-                tables = self._evaluate(table)
-                self._reject_keyed(node, tables)
-                if name in ("items", "values"):
-                    return [list(getattr(value, name)()) for value in tables if isinstance(value, Mapping)]
-            case ast.Name("set" | "frozenset" | "dict"):
-                return [_set_of([part for values in arguments for value in values for part in _elements(value)])]
+                owners = self._evaluate(table)
+                self._reject_keyed(node, owners)
+                if owners and all(isinstance(owner, Mapping) for owner in owners):
+                    if name in ("get", "pop") and arguments:
+                        return self._look_up(node, owners, node.args[0]) + self.evaluate_all(node.args[1:])
+                    if name in ("items", "keys", "values"):
+                        return [list(getattr(owner, name)()) for owner in owners]
+            case ast.Name("dict") if not arguments and "" not in keywords:
+                return [{name: _likeliest(values) for name, values in keywords.items()}]
+            case ast.Name("set" | "frozenset" | "dict" as name):
+                keys = _set_of([part for values in arguments for value in values for part in _elements(value)])
+                return [keys, *(_derived(passed) if name == "dict" else ())]
             case ast.Name("list" | "tuple" | "reversed" | "iter") if len(arguments) == 1:
                 self._reject_keyed(node, arguments[0])
                 return [tuple(part for value in arguments[0] for part in _elements(value))]
@@ -191,18 +243,51 @@ class SilentTests:
                 return [_DESCRIPTION for value in arguments[0] if isinstance(value, Expression)]
         results: list[Any] = []
         callees = self._evaluate(node.func)
-        passed = [value for values in (*arguments, *keywords.values()) for value in values]
         if any(value is operator.is_ or value is operator.is_not for value in (*callees, *passed)):
             self._reject(node, passed)
         if not any(map(_is_declaration_or_helper, callees)):
             self._reject_keyed(node, passed)
-        for callee in callees:
-            if _is_parameter_class(callee):
+        for callee in callees or [None]:
+            if isinstance(callee, MethodType) and _is_helper(callee.__func__):
+                results += self._call_helper(callee.__func__, [[callee.__self__], *arguments], keywords)
+            elif isinstance(callee, ast.Lambda | ast.FunctionDef) or _is_helper(callee):
+                results += self._call_helper(callee, arguments, keywords)
+            elif _is_parameter_class(callee):
                 results.append(_COMPUTED)
-            wrapped = _attribute(callee, "__init__" if isinstance(callee, type) else "__wrapped__")
-            if isinstance(function := wrapped or callee, FunctionType):
-                has_receiver = isinstance(callee, type) or function.__code__.co_varnames[:1] in (("self",), ("cls",))
-                results += self._enter(function, [[], *arguments] if has_receiver else arguments, keywords)
+            elif not _is_declaration_or_helper(callee):
+                results += self._call_unknown(node, callee, [*owners, *passed], arguments, keywords)
+        return results
+
+    def _call_helper(self, helper: Any, arguments: Sequence[Any], keywords: Mapping[str, Any]) -> list[Any]:
+        if not isinstance(helper, ast.Lambda | ast.FunctionDef):
+            function = getattr(helper, "__wrapped__", helper)
+            has_receiver = function.__code__.co_varnames[:1] == ("cls",)
+            return self._enter(function, [[], *arguments] if has_receiver else arguments, keywords)
+        if helper in self._callers:
+            return []
+        nested = SilentTests(self._path, self._values, (*self._callers, helper))
+        nested._locals = self._locals.new_child(_bound_arguments(helper.args, arguments, keywords))
+        results = nested.evaluate_all([helper.body] if isinstance(helper, ast.Lambda) else helper.body)
+        self.errors += nested.errors
+        return results + nested._results
+
+    def _call_unknown(
+        self, node: ast.Call, callee: Any, inputs: list[Any], arguments: Sequence[Any], keywords: Mapping[str, Any]
+    ) -> list[Any]:
+        """Analyze a call of a class or of a library function, which may put a parameter among its `inputs` anywhere."""
+        cls = callee if isinstance(callee, type) else None
+        fields = [vars(item) for item in inputs if _is_plain_object(item)]
+        results = [_Derived(cls)] if _has_parameter([inputs, fields]) else []
+        if _is_helper(constructor := _attribute(cls, "__init__")):
+            self._enter(constructor, [[], *arguments], keywords)
+        if _is_helper(constructor := _attribute(cls, "__post_init__")):
+            self._enter(constructor, [results], {})
+        if results and cls in (None, map, filter):
+            for helper in inputs:
+                if isinstance(helper, ast.Lambda | ast.FunctionDef) or _is_helper(helper):
+                    self._call_helper(helper, [], {"": results})
+        if isinstance(node.func, ast.Attribute) and node.func.attr in STORING_METHODS:
+            self._bind(node.func.value, results)
         return results
 
     def _enter(self, function: FunctionType, arguments: Sequence[Any], keywords: Mapping[str, Any]) -> list[Any]:
@@ -212,17 +297,19 @@ class SilentTests:
         code = function.__code__
         callee = SilentTests(code.co_filename, visible_names(function), (*self._callers, function))
         parameters = inspect.signature(function, follow_wrapped=False).parameters
-        callee._locals.update({name: [] for name in (*code.co_varnames, *code.co_cellvars)})
-        callee._locals.update({name: [parameter.default] for name, parameter in parameters.items()})
-        callee._locals.update(zip(parameters, arguments, strict=False), **keywords)
+        defaults = {name: [parameter.default] for name, parameter in parameters.items()}
+        callee._locals.update({name: [] for name in (*code.co_varnames, *code.co_cellvars)} | defaults)
+        bound = _bound_arguments(tree.args, arguments, keywords)
+        callee._locals.update({name: values for name, values in bound.items() if values})
         callee.evaluate_all(tree.body)
         self.errors += callee.errors
         return callee._results
 
-    def _reject(self, node: ast.expr, values: list[Any]) -> None:
+    def _reject(self, node: ast.expr, values: list[Any], advice: str = "") -> None:
         if _has_parameter(values):
             error = untestable_error()
-            self.errors.append(Diagnostic(error.code, str(error), node_span(node, self._path), error.hint))
+            hint = f"{error.hint}{advice}"
+            self.errors.append(Diagnostic(error.code, str(error), node_span(node, self._path), hint))
 
     def _reject_keyed(self, node: ast.expr, values: list[Any]) -> None:
         """Reject a use of a set or a dict with a parameter as a key, which may equal another key."""
@@ -233,10 +320,52 @@ def _set_of(keys: list[Any]) -> set[Param]:
     return {_COMPUTED} if _has_parameter(keys) else set()
 
 
-def _is_declaration_or_helper(callee: Any) -> bool:
+def _derived(values: Sequence[Any]) -> list[Any]:
+    """Return the values of an unknown computation on some values."""
+    return [_Derived()] if _has_parameter(values) else []
+
+
+def _likeliest(values: list[Any]) -> Any:
+    """Return the one of an expression's values that most likely is a parameter."""
+    return max(values, key=_has_parameter, default=None)
+
+
+def _bound_arguments(
+    signature: ast.arguments, arguments: Sequence[list[Any]], keywords: Mapping[str, list[Any]]
+) -> dict[str, list[Any]]:
+    """Return the values of a function's parameters in a call. The keyword "" stands for `*` and `**`."""
+    positional = [parameter.arg for parameter in (*signature.posonlyargs, *signature.args)]
+    names = [*positional, *(parameter.arg for parameter in signature.kwonlyargs)]
+    spread = keywords.get("", [])
+    named = dict(keywords)
+    for table in spread:
+        named |= {name: [value] for name, value in table.items()} if isinstance(table, Mapping) else {}
+    unknown = _derived([table for table in spread if not isinstance(table, Mapping)])
+    named |= dict(zip(positional, arguments, strict=False))
+    bound = {name: named.get(name, unknown) for name in names}
+    if signature.vararg:
+        bound[signature.vararg.arg] = [tuple(map(_likeliest, arguments[len(positional) :])), *unknown]
+    if signature.kwarg:
+        others = {name: _likeliest(values) for name, values in named.items() if name not in ("", *names)}
+        bound[signature.kwarg.arg] = [others, *unknown]
+    return bound
+
+
+def _is_plain_object(value: Any) -> bool:
+    """Return True for an instance of one of the user's classes, or a namespace."""
+    is_own = type(value).__module__.partition(".")[0] not in ("ast", "builtins", "quorate")
+    return is_own and hasattr(value, "__dict__") and not callable(value) and not hasattr(value, "_meta")
+
+
+def _is_helper(callee: Any) -> bool:
     function = getattr(callee, "__wrapped__", callee)
-    is_helper = isinstance(function, FunctionType) and not is_library_function(function)
-    return is_helper or str(getattr(callee, "__module__", "")).startswith("quorate.")
+    return isinstance(function, FunctionType) and not is_library_function(function)
+
+
+def _is_declaration_or_helper(callee: Any) -> bool:
+    function = callee.__func__ if isinstance(callee, MethodType) else callee
+    is_declaration = not isinstance(callee, _Derived) and str(getattr(callee, "__module__", "")).startswith("quorate.")
+    return is_declaration or _is_helper(function)
 
 
 def _attribute(owner: Any, name: str) -> Any:
@@ -252,6 +381,8 @@ def _attribute(owner: Any, name: str) -> Any:
 
 
 def _elements(value: Any) -> list[Any]:
+    if isinstance(value, _Derived):
+        return [_Derived()]
     return list(value if isinstance(value, Mapping) else parts_of(value))
 
 

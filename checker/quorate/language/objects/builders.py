@@ -247,6 +247,7 @@ class Entries(MutableMapping[Any, Any]):
     """A `Map` that builds each entry on first use, because a search memoizes a step by the entries that it reads."""
 
     python_type = dict
+    on_build: Callable[[Any], None] | None = None
 
     def __init__(self, builder: MapBuilder, value: Any) -> None:
         self._builder = builder
@@ -267,6 +268,8 @@ class Entries(MutableMapping[Any, Any]):
         if key not in self.objects:
             self._originals[key] = self._value[key]
             self.objects[key] = entry.build(self._originals[key])
+            if self.on_build is not None:
+                self.on_build(self.objects[key])
         elif entry.has_collections:
             entry.adopt(self.objects, key)
         return self.objects[key]

@@ -24,7 +24,8 @@ class SharedCells(NamedTuple):
     """Two cells that hold one object when a step ends, and the statement or the action that causes this."""
 
     one: Cell
-    other: Cell
+    other: Cell | None
+    """None for a constant outside the state, which any number of steps can store."""
     span: Span
 
 

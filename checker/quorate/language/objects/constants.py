@@ -12,6 +12,7 @@ from types import ModuleType
 from typing import Any
 
 from quorate.language.code_analysis.call_graph import model_functions
+from quorate.language.objects.cells import Cell
 from quorate.language.objects.sharing import walk_objects
 from quorate.language.python_types import class_records
 from quorate.language.source.locations import is_library_module
@@ -47,14 +48,14 @@ class Constants:
         for item, saved in self._changed():
             _restore(item, saved)
 
-    def restore_stored(self, variables: Mapping[str, Any]) -> bool:
-        """Undo the changes to those constants that a step has stored in `variables`. Return True if there are any."""
+    def restore_stored(self, variables: Mapping[str, Any]) -> list[Cell]:
+        """Undo the changes to those constants that a step has stored in `variables`, and return their cells."""
         changed = self._changed()
-        stored = {id(item) for _, item in walk_objects(variables)} if changed else set()
+        stored = {id(item): cell for cell, item in walk_objects(variables)} if changed else {}
         for item, saved in changed:
             if id(item) in stored:
                 _restore(item, saved)
-        return any(id(item) in stored for item, _ in changed)
+        return [stored[id(item)] for item, _ in changed if id(item) in stored]
 
     def _changed(self) -> list[tuple[Any, Any]]:
         return [(item, saved) for item, saved in self._saved if _has_changed(item, saved)]

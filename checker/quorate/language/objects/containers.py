@@ -1,7 +1,8 @@
 """The lists, sets and dicts that stand for the collections of the state.
 
-They are thin subclasses, which add only what the language documents: a `Seq` also passes for a tuple, a `Set` iterates
-in the order of its type, and any value can be an element of a set. Identity and changes in place are Python's own.
+They are thin subclasses, which add only what the language documents: a `Seq` also passes for a tuple, and any value
+can be an element of a set. Identity and changes in place are Python's own. A `Set` lists its elements in ascending
+order, from which `runtime/set_order.py` picks.
 """
 
 from __future__ import annotations

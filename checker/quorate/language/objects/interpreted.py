@@ -1,17 +1,21 @@
-"""The execution of code that does not compile. It runs on plain objects, and records what the user must be told."""
+"""The execution of code that does not compile. It runs on plain objects, and records what it does to them."""
 
 from __future__ import annotations
 
+import ast
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from quorate.data.errors import Span
-from quorate.language.actions import Action, StepDisabled, StepPruned
-from quorate.language.code_analysis.call_graph import function_tree
+from quorate.language.actions import Action
+from quorate.language.code_analysis.call_graph import function_tree, named_functions
 from quorate.language.objects.cells import Cell, SharedCells
-from quorate.language.objects.findings import ObjectEffects, combined
-from quorate.language.objects.sharing import shared_cells
+from quorate.language.objects.findings import ObjectEffects, SharedObjectError, combined
+from quorate.language.objects.shared_objects import sharing_errors
+from quorate.language.objects.sharing import ObjectHistory, shared_cells, walk_objects
 from quorate.language.objects.step import ObjectStep
+from quorate.language.source.locations import node_span
+from quorate.language.source.writes import written_variable
 from quorate.language.types import ModelFault
 
 Body = Callable[..., Any]
@@ -25,43 +29,46 @@ def run_step(action: Action, body: Body, view: Any, arguments: Mapping[str, Any]
     interpreter = view._interpreter
     # This saves the constants before any step can change one.
     constants = interpreter.constants
-    step = ObjectStep(view, is_lazy=True)
+    history = ObjectHistory()
+    step = ObjectStep(view, is_lazy=True, history=history)
+    pairs: list[tuple[Cell, Cell | None]] = []
+    moves: list[tuple[Cell, Cell]] = []
     try:
-        changes, pairs = _run_body(step, view, lambda: body(view, **step.arguments(action, arguments)))
-    except _UnsavedState as error:
-        raise _located(error.fault, lambda: body(interpreter.restart(view), **arguments)) from None
+        body(view, **step.arguments(action, arguments))
+        try:
+            changes = step.changes()
+            placed = list(walk_objects(step.objects))
+            pairs += shared_cells(placed, constants.objects)
+        except ModelFault as fault:
+            raise _located(fault, lambda: body(interpreter.restart(view), **arguments)) from None
+        moves += history.moves(placed)
     finally:
-        vars(view)["_has_changed_constants"] = constants.restore_stored(step.objects)
+        # A change also counts if a guard then disables the step, since that guard may have read the other copy.
+        changed = [*history.changed_cells(), *constants.restore_stored(step.objects)]
+        _record(interpreter.model, action, pairs, changed, moves)
     step.close()
     view._working.update(changes)
-    if pairs:
-        shared = tuple(SharedCells(one, other, _definition_span(action)) for one, other in pairs)
-        record(view, action, ObjectEffects(shared=shared))
 
 
-class _UnsavedState(Exception):  # noqa: N818 - control flow, not an error
-    def __init__(self, fault: ModelFault) -> None:
-        super().__init__(fault)
-        self.fault = fault
-
-
-def _run_body(step: ObjectStep, view: Any, run: Callable[[], Any]) -> tuple[dict[str, Any], list[tuple[Cell, Cell]]]:
-    """Return the variables that a step changes, and the pairs of cells that it leaves with one object."""
-    try:
-        run()
-    except (StepDisabled, StepPruned):
-        vars(view)["_has_changed_objects"] = _has_changes(step) or None
-        raise
-    except Exception:
-        vars(view)["_has_changed_objects"] = True
-        raise
-    try:
-        changes = step.changes()
-        pairs = list(shared_cells(step.objects))
-    except ModelFault as fault:
-        raise _UnsavedState(fault) from None
-    vars(view)["_has_changed_objects"] = bool(changes) if step.objects else None
-    return changes, pairs
+def _record(
+    model: Any,
+    action: Action,
+    pairs: list[tuple[Cell, Cell | None]],
+    changed: list[Cell],
+    moves: list[tuple[Cell, Cell]],
+) -> None:
+    """Add the effects of a step to those of its action. Raise SharedObjectError if the model must now be refused."""
+    findings = model._object_findings
+    known = findings.observed.get(action.name, ObjectEffects())
+    pairs = [pair for pair in pairs if all(pair != shared[:2] for shared in known.shared)]
+    changed = [cell for cell in changed if all(cell != other for other, _ in known.changed)]
+    if pairs or changed or not set(moves) <= set(known.moved):
+        shared = tuple(SharedCells(*pair, _write_span(model, action, pair)) for pair in pairs)
+        writes = tuple((cell, _write_span(model, action, [cell])) for cell in changed)
+        findings.observed[action.name] = combined(known, ObjectEffects(shared, writes, tuple(moves)))
+        findings.sharing_errors = tuple(sharing_errors(model))
+    if findings.sharing_errors:
+        raise SharedObjectError(f"{type(model).__name__} shares an object", diagnostics=findings.sharing_errors)
 
 
 def evaluate_condition(condition: Body, views: Sequence[Any]) -> bool:
@@ -95,13 +102,18 @@ def _located(fault: ModelFault, run_on_values: Callable[[], Any]) -> ModelFault:
     return fault
 
 
-def record(model: Any, action: Action, effects: ObjectEffects) -> None:
-    observed = model._object_findings.observed
-    observed[action.name] = combined(observed.get(action.name, effects), effects)
-
-
-def _definition_span(action: Action) -> Span:
-    """Return the span of the name of an action's method."""
+def _write_span(model: Any, action: Action, cells: Sequence[Cell | None]) -> Span:
+    """Return the only statement of an action that writes the variables of some cells, or else the action's name."""
+    variables = {cell[0] for cell in cells if cell is not None}
+    spans = [
+        node_span(node, function.__code__.co_filename)
+        for function in named_functions(type(model), [action.body])
+        for node in ast.walk(function_tree(function) or ast.Pass())
+        if isinstance(node, ast.Assign | ast.AugAssign | ast.Expr | ast.Delete)
+        and any(written_variable(part) in variables for part in ast.iter_child_nodes(node))
+    ]
+    if len(spans) == 1:
+        return spans[0]
     code = action.body.__code__
     tree = function_tree(action.body)  # type: ignore[arg-type]
     line, column = (code.co_firstlineno, 0) if tree is None else (tree.lineno, tree.col_offset + len("def "))

@@ -1,8 +1,8 @@
-"""The inspection of the objects that a step leaves behind, for what saving them by value would lose."""
+"""The inspection of the objects of a step in CPython: which it shares, changes in place or moves."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from quorate.language.objects.builders import Entries
@@ -15,8 +15,11 @@ from quorate.language.types.record_objects import RecordObject
 
 def walk_objects(variables: Mapping[str, Any]) -> Iterator[tuple[Cell, Any]]:
     """Yield each object in some variables with its cell, outermost first. Enter an object only once."""
+    return _walk([((name,), item) for name, item in variables.items()])
+
+
+def _walk(pending: list[tuple[Cell, Any]]) -> Iterator[tuple[Cell, Any]]:
     entered: set[int] = set()
-    pending: list[tuple[Cell, Any]] = [((name,), item) for name, item in variables.items()]
     for cell, item in pending:  # the list grows
         if (parts := _parts(item)) is not None:
             yield cell, item
@@ -25,16 +28,65 @@ def walk_objects(variables: Mapping[str, Any]) -> Iterator[tuple[Cell, Any]]:
                 pending += [((*cell, step), part) for step, part in parts]
 
 
-def shared_cells(variables: Mapping[str, Any]) -> Iterator[tuple[Cell, Cell]]:
-    """Yield the pairs of cells that hold one object. Raise ModelFault for an attribute that is no field."""
-    first_cells: dict[int, Cell] = {}
-    for cell, item in walk_objects(variables):
+class ObjectHistory:
+    """The objects that a step has read from the state, each with its cell and its contents at that time."""
+
+    def __init__(self) -> None:
+        self._objects: dict[int, tuple[Cell, Any, Any]] = {}
+
+    def note(self, cell: Cell, built: Any) -> None:
+        """Record an object that has just been built from the state, and the objects in it."""
+        for place, item in _walk([(cell, built)]):
+            # An empty tuple is the same object everywhere.
+            if type(item) is not tuple or item:
+                handle = _handle(item)
+                self._objects[id(handle)] = place, handle, _contents(handle)
+
+    def changed_cells(self) -> Iterator[Cell]:
+        """Yield the original cells of the objects that have changed in place."""
+        for cell, handle, contents in self._objects.values():
+            try:
+                now = _contents(handle)
+            except ModelFault:
+                now = None
+            # Comparing with a lazy map would read all its entries.
+            if now is not contents and (isinstance(handle, Entries) or now != contents):
+                yield cell
+
+    def moves(self, placed: Iterable[tuple[Cell, Any]]) -> Iterator[tuple[Cell, Cell]]:
+        """Yield the old and the new cell of each of the `placed` objects that is in another cell than at first."""
+        for cell, item in placed:
+            if (entry := self._objects.get(id(_handle(item)))) is not None and entry[0] != cell:
+                yield entry[0], cell
+
+
+def _handle(item: Any) -> Any:
+    """Return what stands for an object. A reference to a dataclass would keep `Builder.adopt` from converting it."""
+    return getattr(item, "__dict__", item) if is_data_object(item) else item
+
+
+def _contents(handle: Any) -> Any:
+    """Return a shallow snapshot, which has only the identities of the objects inside."""
+    if isinstance(handle, Entries):
+        return handle.value()
+    if isinstance(handle, set | PlainBag):
+        return set(handle) if isinstance(handle, set) else handle[:]
+    return [part if _parts(part) is None else id(_handle(part)) for _, part in _parts(handle) or ()]
+
+
+def shared_cells(placed: Iterable[tuple[Cell, Any]], constants: Collection[Any]) -> Iterator[tuple[Cell, Cell | None]]:
+    """Yield the pairs of cells that hold one of the `placed` objects, with None for one of the `constants`. Raise
+    ModelFault for an attribute that is no field."""
+    first_cells: dict[int, Cell | None] = dict.fromkeys(map(id, constants))
+    for cell, item in placed:
         if is_data_object(item):
             for name in sorted(getattr(item, "__dict__", {}).keys() - field_names(type(item))):
                 raise ModelFault("range", f"{type(item).__name__} has no field {name!r}")
         first = first_cells.setdefault(id(item), cell)
-        if first is not cell and not isinstance(item, frozenset | PlainFrozenSet):
-            yield first, cell
+        # A tuple cannot change, but the objects in it can.
+        is_fixed = isinstance(item, frozenset | PlainFrozenSet) or (type(item) is tuple and not item)
+        if first is not cell and not is_fixed:
+            yield cell, first
 
 
 def _parts(item: Any) -> list[tuple[str | None, Any]] | None:

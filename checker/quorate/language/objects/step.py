@@ -6,6 +6,7 @@ Nothing here decides what an alias means: Python does.
 from __future__ import annotations
 
 import copy
+import functools
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
@@ -15,6 +16,7 @@ from quorate.language.declarations import Declaration
 from quorate.language.objects.builders import Builder, Entries, MapBuilder, builder_for
 from quorate.language.objects.cells import immutable_depth
 from quorate.language.objects.declared_types import object_type
+from quorate.language.objects.sharing import ObjectHistory
 from quorate.language.types import UNSET, ModelFault, NetworkType, Type
 from quorate.language.types.networks import ComparableNetwork
 
@@ -30,10 +32,11 @@ class ObjectStep:
     """The objects of a view, which is a model bound to a state. It takes the place of the view's interpreter, and
     leaves scalars, versions and networks to that.
 
-    With `is_lazy`, the entries of a map variable are also built on first use.
+    With `is_lazy`, the entries of a map variable are also built on first use. `history` receives each built object.
     """
 
-    def __init__(self, view: Any, *, is_lazy: bool) -> None:
+    def __init__(self, view: Any, *, is_lazy: bool, history: ObjectHistory | None = None) -> None:
+        self._history = history
         self._view = view
         self._base = view._interpreter
         self._builders = self._base.builders
@@ -70,9 +73,14 @@ class ObjectStep:
         if value is UNSET:
             raise ModelFault("none", f"{name} has no value yet")
         if self._is_lazy and isinstance(builder, MapBuilder):
-            self._lazy_maps[name] = Entries(builder, value)
-            return self._lazy_maps[name]
-        return builder.build(value)
+            built = self._lazy_maps[name] = Entries(builder, value)
+            if self._history is not None:
+                built.on_build = functools.partial(self._history.note, (name, None))
+        else:
+            built = builder.build(value)
+        if self._history is not None:
+            self._history.note((name,), built)
+        return built
 
     def write(self, view: Any, declared: Declaration, value: Any) -> None:
         if declared.name in self._builders and not view._frozen:

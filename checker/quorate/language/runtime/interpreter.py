@@ -1,6 +1,6 @@
 """The reference semantics, in which CPython executes a model's methods. Every engine is tested against it.
 
-An action that compiles runs on *values*, which mirror the copies that compiled code makes. Any other runs on plain
+An action that compiles runs on *values*, like compiled code, which gives the same result. Any other runs on plain
 objects (`objects/`).
 """
 
@@ -21,16 +21,10 @@ from quorate.language.collection_arguments import ConstantsDomain, StateDomain
 from quorate.language.declarations import Declaration
 from quorate.language.display_hints import recorded_step_title, recorded_title_parts
 from quorate.language.late_messages import guard_span
+from quorate.language.objects.findings import SharedObjectError
 from quorate.language.placeholders.class_constants import resolve_constant
 from quorate.language.reserved_names import error_at
-from quorate.language.runtime.picks import (
-    PickedArguments,
-    PickTape,
-    agreed_value,
-    all_tapes,
-    probed_outcomes,
-    run_on_tape,
-)
+from quorate.language.runtime.picks import PickedArguments, agreed_value, all_tapes, run_on_tape
 from quorate.language.runtime.runtime_errors import fault_from_exception, is_beyond_python
 from quorate.language.source.locations import find_declaration
 from quorate.language.state import State, Transition, value_to_data
@@ -317,19 +311,11 @@ class Interpreter:
         if not self.may_pick(action):
             return [(arguments, self.run_action(action, arguments, state))]
         distinct: dict[Any, tuple[dict[str, Any], Transition | None]] = {}
-
-        def run(tape: PickTape) -> Any:
+        for tape in all_tapes(action.name):
             picked = PickedArguments(arguments, tape)
             step = self.run_action(action, picked, state)
             key = step and (step.state and step.state._values, step.span, step.fault is None)
             distinct.setdefault(key, (picked, step))
-            return key
-
-        if probed_outcomes(action.name, run) is None:
-            # A probe can combine a pick and an iteration that contradict each other.
-            distinct.clear()
-            for tape in all_tapes(action.name, None):
-                run(tape)
         return distinct.values()
 
     def choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
@@ -391,14 +377,10 @@ class Interpreter:
             if on_values is None or on_values.fault is None:
                 self.runs_beyond_python += 1
                 return on_values
-        if working._has_changed_objects is not None:
-            from quorate.language.objects.value_comparison import compare_with_values
-
-            compare_with_values(action, working, step)
         return step
 
     def run_on_values(self, action: Action, arguments: Mapping[str, Any], state: State) -> Transition | None:
-        """Like `run_action`, but with the copies of compiled code even if the action does not compile."""
+        """Like `run_action`, but on values even if the action does not compile."""
         return self._transition(action, self.begin_step(state, arguments), arguments, self.call_on_values)
 
     def _transition(self, action: Action, working: Any, arguments: Mapping[str, Any], call: Call) -> Transition | None:
@@ -408,6 +390,8 @@ class Interpreter:
             return None
         except StepPruned as pruned:
             return Transition(action.name, arguments, None, cut=True, span=guard_span(pruned))
+        except SharedObjectError:
+            raise
         except Exception as error:
             if type(error).__module__ == "bdb":
                 raise  # the user is quitting the debugger
@@ -476,7 +460,7 @@ class Interpreter:
     def prepare_steps(self) -> None:
         """Do now the compilation and the imports that the first step of each action would cause."""
         if list(filter(self.runs_on_objects, self.meta.actions)):
-            for module in ("constants", "value_comparison"):
+            for module in ("constants", "interpreted"):
                 importlib.import_module(f"quorate.language.objects.{module}")
 
     def runs_on_objects(self, action: Action) -> bool:

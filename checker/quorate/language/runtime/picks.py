@@ -1,15 +1,12 @@
-"""Picks from a set: `next`, `pop`, and `min` or `max` with `key=`. Python may return any of several candidates.
+"""Picks from a set, which has no order: `next`, `pop`, a tie in `min` or `max`, and each element of an iteration.
 
 Code that picks runs once for each sequence of decisions, its *tape*. The tape of a step travels with its arguments, so
-whatever repeats the step also repeats its picks. `runtime_hooks.py` finds the candidates.
-
-Any other iteration over a Python set is *probed*: the code runs with a few orders, since all would be too many. Only if
-its outcomes differ between them does each element of each iteration become a pick.
+whatever repeats the step also repeats its picks. `set_order.py` finds the candidates.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
@@ -20,9 +17,10 @@ from quorate.language.types import ModelFault
 
 T = TypeVar("T")
 MAX_RUNS = 10_000
-PROBED_ORDERS = 6
-"""These are all orders of three elements, and put each of up to six elements first."""
-FEWER_PICKS = "make the pick an argument of the action, or iterate over sorted(...) if the order does not matter"
+FEWER_PICKS = (
+    "make the pick an argument of the action; if the order does not matter, "
+    "iterate over sorted(...), or over a type and filter with `if`"
+)
 
 
 @dataclass
@@ -33,41 +31,20 @@ class PickTape:
     counts: list[int] = field(default_factory=list)
     ambiguous_at: int | None = None
     """The position of a pick that changes the value of a property, and is therefore an error."""
-    order: int | None = 0
-    """The number of the order in which sets iterate outside a pick. With None, they pick each element."""
-    order_count: int = 1
-    """The number of orders that the run needs to have probed."""
 
 
-def all_tapes(name: str, order: int | None) -> Iterator[PickTape]:
+def all_tapes(name: str) -> Iterator[PickTape]:
     """Yield the tapes of the code `name`, depth first. The caller must run the code on each, which completes it."""
-    tape = PickTape(order=order)
+    tape = PickTape()
     for _ in range(MAX_RUNS):
         yield tape
         open_picks = [position for position, count in enumerate(tape.counts) if tape.chosen[position] + 1 < count]
         if not open_picks:
             return
         last = open_picks[-1]
-        tape = PickTape([*tape.chosen[:last], tape.chosen[last] + 1], tape.counts[: last + 1], order=order)
+        tape = PickTape([*tape.chosen[:last], tape.chosen[last] + 1], tape.counts[: last + 1])
     message = f"{name} can take the elements of its sets in more than {MAX_RUNS:,} ways in one state"
     raise LoadError(message, hint=FEWER_PICKS)
-
-
-def probed_outcomes(name: str, run: Callable[[PickTape], T]) -> Collection[T] | None:
-    """Return the distinct outcomes of the picks of some code, or None if they depend on the order of an iteration."""
-    ascending: dict[T, None] = {}
-    order_count = 1
-    for order in range(PROBED_ORDERS):
-        outcomes: dict[T, None] = {}
-        for tape in all_tapes(name, order):
-            outcomes[run(tape)] = None
-            order_count = max(order_count, tape.order_count)
-        ascending = ascending or outcomes
-        if outcomes != ascending:
-            return None
-        if order + 1 == order_count:
-            break
-    return ascending
 
 
 class PickedArguments(dict[str, Any]):
@@ -84,37 +61,21 @@ class PickRun:
     def __init__(self, tape: PickTape | None) -> None:
         self.tape = tape
         self.position = 0
-        self.consumers: list[tuple[Any, Any] | None] = []
-        """An entry for each `next`, `min` or `max` in progress: the set and the element that its last item is from."""
-        self.stored: dict[int, Any] = {}
-        """The Python sets, by `id`, that the step has stored and read back. They are ordered, like any `Set`."""
-        self._orders: dict[int, tuple[Any, frozenset[Any], dict[Any, set[Any]]]] = {}
-
-    def arranged(self, source: Any, ascending: list[T]) -> list[T]:
-        """Return the elements of a set in the probed order: an odd one is reversed, and each pair rotates further."""
-        order = self.tape and self.tape.order
-        if not order or not ascending or id(source) in self.stored:
-            return ascending
-        elements = ascending[::-1] if order % 2 else ascending
-        start = order // 2 % len(elements)
-        return elements[start:] + elements[:start]
-
-    def following(self, source: Any, remaining: Sequence[T]) -> T:
-        """Return the next element of an iteration outside a pick."""
-        tape = self.tape
-        if tape is None or len(remaining) == 1 or id(source) in self.stored:
-            return remaining[0]
-        if tape.order is None:
-            return self.first(source, remaining)
-        tape.order_count = max(tape.order_count, 2 if len(remaining) == 2 else PROBED_ORDERS)
-        return remaining[0]
+        self.consumers: list[tuple[Any, int] | None] = []
+        """An entry for each `min` or `max` in progress: the set and the position that its last item is from."""
+        self._orders: dict[int, tuple[Any, frozenset[Any], dict[int, set[int]]]] = {}
 
     def forget_changed_sets(self) -> None:
         """Drop the orders of changed sets. Call this before each change, which may undo an earlier one."""
         self._orders = {key: entry for key, entry in self._orders.items() if entry[0] == entry[1]}
 
-    def first(self, source: Any, candidates: Sequence[T]) -> T:
-        """Return the candidate that comes first in the set `source`. A set keeps its order until it changes."""
+    def first(self, source: Any, candidates: Sequence[int]) -> int:
+        """Return the candidate that comes first in `source`. Candidates are positions in ascending order.
+
+        A set keeps its order until it changes. A bag or a network has a new order in each iteration.
+        """
+        if not isinstance(source, set | frozenset):
+            return candidates[self.decide(len(candidates))]
         self.forget_changed_sets()
         # The entry keeps the set alive, so that no other set gets its `id`.
         _, _, later = self._orders.setdefault(id(source), (source, frozenset(source), {}))
@@ -161,13 +122,8 @@ def run_on_tape(tape: PickTape | None, function: Callable[..., T], /, *arguments
 
 def agreed_value(name: str, evaluate: Callable[[], bool]) -> bool:
     """Return the value that a property has for all candidates. Raise ModelFault at a pick that changes it."""
-    values = set(probed_outcomes(name, lambda tape: run_on_tape(tape, evaluate)) or ())
-    if len(values) == 1:
-        return values.pop()
-    # Find the pick. The iterations need to pick only if the probes differ.
-    order = 0 if values else None
-    values.clear()
-    for tape in all_tapes(name, order):
+    values = set()
+    for tape in all_tapes(name):
         ambiguous_at = len(tape.chosen) - 1
         values.add(run_on_tape(tape, evaluate))
         if len(values) > 1:

@@ -34,9 +34,9 @@ READ_ONLY_CALLS = {
     *("count", "get", "index", "isdisjoint", "issubset", "issuperset", "items", "keys", "of", "values"),
     *("chain", "combinations", "from_iterable", "permutations", "product", "reversed"),
     *("copy", "difference", "intersection", "union"),
-    "ascending",  # the hook
 }
 UNORDERED_CONSUMERS = ("all", "any", "frozenset", "len", "max", "min", "set", "sorted", "sum")
+Items = ast.GeneratorExp | ast.ListComp | ast.SetComp
 
 
 def add_runtime_checks(function: FunctionType, model: Any, *, is_predicate: bool) -> None:
@@ -49,17 +49,10 @@ def add_runtime_checks(function: FunctionType, model: Any, *, is_predicate: bool
 
 
 def prepare_picks(root: Any, model: Any) -> None:
-    """Instrument a function and its helpers if they pick or build a set. A search has done so, but not a script."""
-    functions = named_functions(model, [root])
-    nodes = (node for function in functions for node in ast.walk(definition_tree(function) or ast.Pass()))
-    if any(_is_pick_syntax(node) or _is_set_syntax(node) for node in nodes):
-        for function in functions:
-            if function.__code__ not in RUNTIME_CHECKS:
-                add_runtime_checks(function, model, is_predicate=False)
-
-
-def _is_set_syntax(node: ast.AST) -> bool:
-    return isinstance(node, ast.Set | ast.SetComp) or getattr(node, "id", None) in ("set", "frozenset")
+    """Instrument a function and its helpers. A search has done so, but not a script."""
+    for function in named_functions(model, [root]):
+        if function.__code__ not in RUNTIME_CHECKS:
+            add_runtime_checks(function, model, is_predicate=False)
 
 
 def _is_pick_syntax(node: ast.AST) -> bool:
@@ -70,45 +63,57 @@ def _is_pick_syntax(node: ast.AST) -> bool:
 
 
 class _PickSources(ast.NodeTransformer):
-    """A transformer that spares a comprehension the orders of its sources which cannot matter to its consumer."""
+    """A transformer that spares a loop or a comprehension the orders of its sources that cannot matter."""
 
     def __init__(self, function: FunctionType, model: Any) -> None:
         self.function = function
         self.model = model
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
-        self.generic_visit(node)
-        has_key = any(keyword.arg == "key" for keyword in node.keywords)
         match node:
-            case ast.Call(ast.Name("next"), [ast.GeneratorExp(_, [first, *others]), *_]) if self._is_builtin("next"):
-                if first.ifs and not others and self._only_reads(first.ifs):
-                    first.iter = call_hook("first_match", first.iter, first.iter, _filter_function(first))
-            case ast.Call(
-                ast.Name("min" | "max" as name), [ast.GeneratorExp(item, loops) | ast.ListComp(item, loops)]
-            ) if has_key and self._is_builtin(name):
-                first, *others = loops
-                first.iter = call_hook("ranked", first.iter, first.iter)
-                node.args = [ast.copy_location(ast.GeneratorExp(item, loops), node.args[0])]
             case ast.Call(ast.Name(name), [ast.GeneratorExp() | ast.ListComp() as items], options):
-                is_ordered = any(option.arg not in ("default", "reverse") for option in options)
-                if name in UNORDERED_CONSUMERS and not is_ordered and self._is_builtin(name):
-                    self._ignore_order(items)
-                return node
+                is_reading = self._is_builtin(name) and self._only_reads([items])
             case _:
-                return node
-        for loop in others:
-            loop.iter = call_hook("any_order", loop.iter, loop.iter)
-        return node
+                return self.generic_visit(node)
+        keywords = {option.arg for option in options}
+        if name in ("min", "max") and "key" in keywords and is_reading:
+            first = items.generators[0]
+            first.iter = call_hook("ranked", first.iter, first.iter)
+            node.args = [ast.copy_location(ast.GeneratorExp(items.elt, items.generators), items)]
+        elif is_reading and name in UNORDERED_CONSUMERS and keywords <= {"default", "reverse"}:
+            self._visit_parts(items)
+            node.keywords = list(map(self.visit, options))
+            return _for_unordered_consumer(node, name, items)
+        return self.generic_visit(node)
 
     def visit_SetComp(self, node: ast.SetComp) -> ast.AST:
-        self.generic_visit(node)
-        self._ignore_order(node)
+        if not self._only_reads([node]):
+            return self.generic_visit(node)
+        self._visit_parts(node)
+        _ignore_order(node)
         return node
 
-    def _ignore_order(self, items: ast.GeneratorExp | ast.ListComp | ast.SetComp) -> None:
-        if self._only_reads([items]):
-            for loop in items.generators:
-                loop.iter = call_hook("ascending", loop.iter, loop.iter)
+    def _visit_parts(self, items: Items) -> None:
+        """Visit the expressions in a comprehension, but not its clauses."""
+        items.elt = self.visit(items.elt)
+        for loop in items.generators:
+            self.generic_visit(loop)
+
+    def visit_comprehension(self, node: ast.comprehension) -> ast.AST:
+        has_filter = node.ifs and self._only_reads(node.ifs)
+        self.generic_visit(node)
+        if has_filter:
+            node.iter = _filtered(node.target, node.iter, node.ifs)
+        return node
+
+    def visit_For(self, node: ast.For) -> ast.AST:
+        has_filter = (test := _loop_filter(node)) is not None and self._only_reads([test])
+        # An omitted iteration does not assign the loop variables.
+        has_filter = has_filter and not _is_target_read_outside(node, definition_tree(self.function))
+        self.generic_visit(node)
+        if has_filter and (test := _loop_filter(node)) is not None:
+            node.iter = _filtered(node.target, node.iter, [test])
+        return node
 
     def _is_builtin(self, name: str) -> bool:
         return not is_local(self.function, name) and nonlocal_value(self.function, name) is None
@@ -139,15 +144,74 @@ def _may_write(node: ast.AST, callable_names: set[str]) -> bool:
     return isinstance(node, ast.Call | ast.AugAssign)
 
 
-def _filter_function(loop: ast.comprehension) -> ast.expr:
-    """Return a function from a list to its elements that pass the filters of a loop, each replaced by True."""
-    function = ast.parse("lambda __items__: [True for _ in __items__]", mode="eval").body
-    for node in ast.walk(function):
-        ast.copy_location(node, loop.iter)
-    [inner] = (node for node in ast.walk(function) if isinstance(node, ast.comprehension))
-    inner.target = copy.deepcopy(loop.target)
-    inner.ifs = copy.deepcopy(loop.ifs)
-    return function
+def _for_unordered_consumer(call: ast.Call, name: str, items: ast.GeneratorExp | ast.ListComp) -> ast.expr:
+    """Rewrite a call of one of the `UNORDERED_CONSUMERS` on a comprehension without effects."""
+    if name in ("any", "all") and isinstance(items, ast.GeneratorExp):
+        result = items.elt
+        for loop in reversed(items.generators):
+            source, loop.iter = loop.iter, _name("__items__", loop.iter)
+            generator = ast.copy_location(ast.GeneratorExp(result, [loop]), items)
+            test = ast.copy_location(ast.Call(_name(name, call), [generator], []), call)
+            result = call_hook("quantify", call, source, _function("__items__", test), ast.Constant(name == "any"))
+        return result
+    if name in ("min", "max", "sorted"):
+        for loop in items.generators:
+            loop.iter = ast.copy_location(ast.Call(_name("__order__", loop.iter), [loop.iter], []), loop.iter)
+        collected = ast.copy_location(ast.ListComp(items.elt, items.generators), items)
+        call.args = [call_hook("comparands", items, _function("__order__", collected))]
+    else:
+        _ignore_order(items)
+    return call
+
+
+def _ignore_order(items: Items) -> None:
+    for loop in items.generators:
+        loop.iter = call_hook("ascending", loop.iter, loop.iter)
+
+
+def _loop_filter(loop: ast.For) -> ast.expr | None:
+    """Return the condition without which an iteration does nothing, if the body starts with one."""
+    match loop.body:
+        case [ast.If(test, [ast.Continue()], []), *_]:
+            return ast.copy_location(ast.UnaryOp(ast.Not(), test), test)
+        case [ast.If(test, _, [])]:
+            return test
+    return None
+
+
+def _is_target_read_outside(loop: ast.For, function: ast.AST | None) -> bool:
+    """Return True if a function may read a variable of a loop outside every loop that binds that variable."""
+
+    def is_read(node: ast.AST, name: str) -> bool:
+        match node:
+            case ast.For(target, source, _, otherwise) if name in _names(target):
+                return any(is_read(part, name) for part in (source, *otherwise))
+            case ast.GeneratorExp(_, loops) | ast.ListComp(_, loops) | ast.SetComp(_, loops):
+                if name in _names(loops[0].target):
+                    return is_read(loops[0].iter, name)
+        return getattr(node, "id", None) == name or any(is_read(part, name) for part in ast.iter_child_nodes(node))
+
+    return function is None or any(is_read(function, name) for name in _names(loop.target))
+
+
+def _names(target: ast.expr) -> set[str]:
+    return {node.id for node in ast.walk(target) if isinstance(node, ast.Name)}
+
+
+def _filtered(target: ast.expr, source: ast.expr, tests: list[ast.expr]) -> ast.expr:
+    """Return the source of a loop that picks only among the elements that pass its `tests`."""
+    loop = ast.comprehension(copy.deepcopy(target), _name("__items__", source), copy.deepcopy(tests), 0)
+    passing = ast.copy_location(ast.ListComp(ast.copy_location(ast.Constant(True), source), [loop]), source)
+    return call_hook("iterable", source, source, _function("__items__", passing))
+
+
+def _function(parameter: str, body: ast.expr) -> ast.expr:
+    arguments = ast.arguments([], [ast.copy_location(ast.arg(parameter), body)], None, [], [], None, [])
+    return ast.copy_location(ast.Lambda(arguments, body), body)
+
+
+def _name(name: str, location: ast.expr) -> ast.expr:
+    return ast.copy_location(ast.Name(name, ast.Load()), location)
 
 
 class _RuntimeChecks(ast.NodeTransformer):
@@ -198,7 +262,6 @@ class _RuntimeChecks(ast.NodeTransformer):
                 return call_hook("pop", node, owner)
             case _:
                 node.func = call_hook("callee", node.func, node.func)
-                node.args = list(map(_component, node.args))
         return node
 
     def generic_visit(self, node: ast.AST) -> ast.AST:
@@ -213,15 +276,17 @@ class _RuntimeChecks(ast.NodeTransformer):
                 node.subject = call_hook("subject", subject, subject, *values)
             case ast.match_case(_, ast.expr() as guard):
                 node.guard = self._condition(guard)
-            case ast.Starred(ctx=ast.Load()) | ast.YieldFrom() | ast.Assign([ast.Tuple() | ast.List()]):
-                node.value = _iterable(node.value)
-            case ast.Assign():
-                node.value = _component(node.value)
+            case ast.Starred(ctx=ast.Load()) | ast.YieldFrom():
+                node.value = call_hook("iterable", node.value, node.value)
+            case ast.Assign([ast.Tuple() | ast.List() as targets], value):
+                node.value = call_hook("unpacked", value, value, _shape(targets))
+            case ast.Assign([ast.Subscript(_, ast.Slice())], value):
+                node.value = call_hook("iterated", value, value)
             case ast.AugAssign(ast.Name(name)):
                 target = ast.copy_location(ast.Name(name, ast.Load()), node.target)
                 node.value = call_hook("augment", node, target, node.value, ast.Constant(name))
             case ast.AugAssign(_, operator):
-                hook = "in_fixed_order" if isinstance(operator, ast.Add) else "before_change"
+                hook = "iterated" if isinstance(operator, ast.Add) else "before_change"
                 node.value = call_hook(hook, node, node.value)
             case ast.If() | ast.IfExp() | ast.Assert():
                 node.test = self._condition(node.test)
@@ -267,15 +332,22 @@ def _value_patterns(cases: list[ast.match_case]) -> list[ast.expr]:
 
 
 def _loop_source(loop: ast.For | ast.comprehension) -> ast.expr:
-    return call_hook("iterable" if isinstance(loop.target, ast.Name) else "rows", loop.iter, _component(loop.iter))
+    source = call_hook("iterable", loop.iter, loop.iter)
+    if isinstance(loop.target, ast.Tuple | ast.List):
+        return call_hook("rows", loop.iter, source, _shape(loop.target))
+    return source
 
 
-def _iterable(node: ast.expr) -> ast.expr:
-    return call_hook("iterable", node, _component(node))
-
-
-def _component(node: ast.expr) -> ast.expr:
-    return call_hook("component", node, node) if isinstance(node, ast.Attribute | ast.Subscript) else node
+def _shape(target: ast.Tuple | ast.List) -> ast.expr:
+    """Return the literal of the `Shape` of a target list. A position after `*rest` counts from the end."""
+    nested: list[ast.expr] = []
+    offset = 0
+    for position, part in enumerate(target.elts):
+        if isinstance(part, ast.Starred):
+            offset = len(target.elts)
+        elif isinstance(part, ast.Tuple | ast.List):
+            nested.append(ast.Tuple([ast.Constant(position - offset), _shape(part)], ast.Load()))
+    return ast.Tuple(nested, ast.Load())
 
 
 def _assign(name: str, value: ast.expr) -> ast.stmt:

@@ -1,6 +1,4 @@
-"""The verdicts of models whose compiled code differs from plain Python, to which version 1.3.0 gave a check mark."""
-
-import json
+"""An action in which a copy could miss a write has Python's meaning. Version 1.6.0 compiled it, with a warning."""
 
 import pytest
 
@@ -16,19 +14,20 @@ from quorate import (
     check,
     eventually,
     invariant,
+    prove,
     reachable,
     refines,
     require,
 )
 from quorate.compiler.objects.aliases import AliasTracker
-from quorate.data.errors import InternalError
+from quorate.data.errors import InternalError, LoadError, NotCompiledError
 from quorate.data.verdict import Holds, Vacuous
 
 pytestmark = pytest.mark.never_sampled
 
 
 class Tally(Model):
-    """`votes` is a snapshot in compiled code, so one vote never decides. In Python it does."""
+    """`votes` sees the new vote, so one vote decides. With a copy, it would not."""
 
     Voter = Node(2)
     votes = Set(Voter, init=set())
@@ -71,41 +70,25 @@ class Harmless(Tally):
     never_alone = None
 
 
-def test_a_violation_that_only_plain_python_has_is_the_verdict(quorate, tmp_path):
-    outcome = quorate("check", f"{__file__}:Tally", "--no-z3", "--out", tmp_path)
-    assert outcome.code == 12
-    assert outcome.out.startswith("✗ In plain Python, never_alone fails after 1 step")
-    replayed = quorate("show", tmp_path / "never_alone.trace.json", "--model", f"{__file__}:Tally")
-    assert replayed.code == 12
+def test_a_violation_that_a_copy_would_hide_is_found_and_replayed(quorate, tmp_path):
+    assert quorate("check", f"{__file__}:Tally", "--no-z3", "--out", tmp_path).code == 12
+    assert quorate("show", tmp_path / "never_alone.trace.json", "--model", f"{__file__}:Tally").code == 12
 
 
-def test_a_counterexample_that_plain_python_lacks_says_so_first(quorate, tmp_path):
-    outcome = quorate("check", f"{__file__}:Alone", "--no-z3", "--out", tmp_path)
-    assert outcome.code == 12
-    assert outcome.out.startswith("✗ Only in compiled code")
-    data = json.loads(quorate("check", f"{__file__}:Alone", "--no-z3", "--out", tmp_path, "--format", "json").out)
-    assert data["plain_python"]["counterexample_only_in"] == "compiled"
-    assert quorate("show", tmp_path / "never_both.trace.json").out.startswith("✗ Only in compiled code")
-
-
-def test_a_liveness_property_that_only_plain_python_violates_gets_a_lasso():
-    trace = check(Everyone).assert_violates("all_vote").trace
-    assert trace.only_in == "python"
-    assert trace.steps[-1].state["decided_by"] == 1
-
-
-def test_a_difference_that_a_warning_explains_stays_a_warning():
-    result = check(Harmless)
+def test_a_violation_that_needs_a_copy_is_not_reported():
+    result = check(Alone)
     assert result.verdict == Holds()
-    assert result.recheck.differs_in == ("vote",)
+    assert result.is_interpreted
+    assert result.recheck.is_complete
 
 
-@pytest.mark.slow_after_first
-@pytest.mark.parametrize("arguments", [("Harmless",), ("Harmless", "--audit"), ("Harmless", "--reduce"), ("Tally",)])
-def test_no_report_of_a_difference_says_that_plain_python_agrees(quorate, arguments, tmp_path):
-    output = quorate("check", f"{__file__}:{arguments[0]}", *arguments[1:], "-v", "--no-z3", "--out", tmp_path).out
-    assert "plain Python differs in vote" in output
-    assert "plain Python agrees" not in output
+def test_a_liveness_property_that_a_copy_would_satisfy_gets_a_lasso():
+    assert check(Everyone).assert_violates("all_vote").trace.steps[-1].state["decided_by"] == 1
+
+
+def test_a_proof_is_refused():
+    with pytest.raises(NotCompiledError):
+        prove(Tally)
 
 
 class Unanimous(Harmless):
@@ -114,7 +97,7 @@ class Unanimous(Harmless):
         return self.decided_by == 2
 
 
-def test_a_state_that_only_compiled_code_reaches_is_no_witness():
+def test_a_state_that_only_a_copy_reaches_is_no_witness():
     assert isinstance(check(Unanimous).properties["both_decide"].verdict, Vacuous)
 
 
@@ -127,14 +110,12 @@ class Exact(Harmless):
     implements = refines(Harmless)
 
 
-def test_the_warning_of_an_abstract_model_explains_a_difference():
-    result = check(Exact)
-    assert result.verdict == Holds()
-    assert [warning.code for warning in result.python_warnings] == ["Q910"]
-    assert result.recheck.differs_in == ("vote",)
+def test_an_abstract_model_with_such_an_action_is_refused():
+    with pytest.raises(LoadError):
+        check(Exact)
 
 
-def test_a_difference_without_a_warning_is_an_internal_error(monkeypatch):
+def test_a_difference_that_the_compiler_misses_is_an_internal_error(monkeypatch):
     monkeypatch.setattr(AliasTracker, "change", lambda *_: None)
     with pytest.raises(InternalError, match="the recheck disagrees"):
         check(Harmless)
@@ -166,7 +147,6 @@ class Large(Model):
         return not self.has_seen_mark
 
 
-def test_a_large_search_is_sampled_at_the_steps_with_a_warning():
-    result = check(Large)
-    assert not result.recheck.is_complete
-    assert result.assert_violates("unseen").trace.only_in == "python"
+@pytest.mark.slow
+def test_a_large_search_has_python_s_meaning():
+    check(Large).assert_violates("unseen")

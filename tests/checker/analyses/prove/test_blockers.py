@@ -11,6 +11,8 @@ from quorate.compiler.build import ModelBuild
 from quorate.host.deadline import Deadline
 from quorate.language.loading.finder import find_model
 
+pytestmark = pytest.mark.usefixtures("ascending_sets")
+
 MODEL = """\
 from itertools import combinations, permutations
 

@@ -33,7 +33,7 @@ from quorate.data.errors import Exit, UsageError
 from quorate.data.results import Removed
 from quorate.language.loading.finder import find_model
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("ascending_sets")]
 
 
 class Counters(Model):

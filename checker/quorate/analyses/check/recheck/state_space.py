@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Hashable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterator
 from dataclasses import dataclass, field
 from itertools import filterfalse
 from typing import Any, NamedTuple
@@ -45,7 +45,7 @@ class NoInitialStates(BaseException):
 
 
 class LazyStateSpace:
-    """The states of a model in plain Python. `parents` has a predecessor of each that has been reached, or None.
+    """The states of a model in plain Python.
 
     Methods raise OutOfWork and NoInitialStates, and ConditionError if a condition has no value.
     """
@@ -54,7 +54,6 @@ class LazyStateSpace:
         self.model = in_plain_python(model, functools.partial(MeteredInterpreter, budget=budget))
         self.budget = budget
         self.interpreter = self.model._interpreter
-        self.parents: dict[State, State | None] = {}
         self._fairness = model._meta.fairness if with_fairness else ()
         self._constraints = model._meta.constraints()
         self._actions = {action.name: action for action in model._meta.actions}
@@ -76,25 +75,16 @@ class LazyStateSpace:
     def holds(self, condition: Callable[..., Any], *states: State) -> bool:
         return condition_holds(condition, *map(self.interpreter.at, states))
 
-    def reachable(self, roots: Sequence[State] | None = None) -> Iterator[State]:
-        """Yield each state that is reachable from the `roots`, by default the initial states, breadth first."""
-        queue = list(self.initial if roots is None else roots)
+    def reachable(self) -> Iterator[State]:
+        """Yield each reachable state, breadth first."""
+        queue = list(self.initial)
         seen = set(queue)
-        for root in queue:
-            self.parents.setdefault(root, None)
         for state in queue:
             yield state
             for target in self.targets(state):
                 if target not in seen:
                     seen.add(target)
                     queue.append(target)
-                    self.parents.setdefault(target, state)
-
-    def path_to(self, state: State) -> list[State]:
-        path = [state]
-        while (parent := self.parents[path[-1]]) is not None:
-            path.append(parent)
-        return path[::-1]
 
     def targets(self, state: State) -> list[State]:
         return [target for target, _ in self.successors(state).steps]

@@ -1,8 +1,8 @@
 """Flow-sensitive analysis of which expressions can fail: in `x is not None and x.term > 0`, `x.term` cannot.
 
-A *fact* follows from an earlier test or loop range: an expression is not None, a message has a certain type, a
-collection is longer than a constant, or an expression is a valid index or length of a sequence. Facts refer to
-normalized expressions, without sites, and end when a statement may change their operands.
+A *fact* follows from an earlier test or loop range: an expression is not None, a message has or lacks a certain
+type, a collection has or exceeds a constant length, or an expression is a valid index or length of a sequence. Facts
+refer to normalized expressions, without sites, and end when a statement may change their operands.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from quorate.compiler.ir_walk import child_nodes, locals_read, map_children, rea
 from quorate.compiler.lowering.loop_order import excluded_values
 from quorate.compiler.search_loops import assigned_slots
 from quorate.compiler.speculation_safety import always_fits, node_may_fail
-from quorate.language.types import IntType, OptionType, RecordType, SeqType, SetType, UnionType
+from quorate.language.types import EnumType, IntType, OptionType, RecordType, SeqType, SetType, UnionType
 
 PathFact: TypeAlias = tuple[str, Any, Any]
 PathFacts: TypeAlias = frozenset[PathFact]
@@ -105,6 +105,8 @@ class PartialityAnalysis:
             fails, body_fails = fails or domain_fails, body_fails or (domain_fails and depth > 0)
             if isinstance(loop.domain, ir.Range):
                 facts |= self._index_facts(loop)
+            elif isinstance(loop.domain, ir.Elements):
+                facts |= _row_facts(ir.Local(loop.domain.type, loop.slot), self.normalize(loop.domain.container))
             for clause in (*loop.lets, *loop.conditions):
                 body_fails |= self.may_fail(clause, facts)
                 if not isinstance(clause, ir.Assign):
@@ -121,7 +123,11 @@ class PartialityAnalysis:
             case ir.Convert(target, value) if isinstance(value.type, OptionType) and not isinstance(target, OptionType):
                 return ("some", self.normalize(value), None) not in facts or not always_fits(value.type.of, target)
             case ir.Convert(RecordType() as target, value) if isinstance(value.type, UnionType):
-                return ("variant", self.normalize(value), target) not in facts
+                message = self.normalize(value)
+                others = {("other variant", message, option) for option in value.type.options if option != target}
+                return ("variant", message, target) not in facts and not (
+                    target in value.type.options and others <= facts
+                )
             case ir.Index(_, container, index):
                 return not self._is_position(self.normalize(index), self.normalize(container), facts)
             case ir.Fold(_, "min" | "max", loops):
@@ -141,6 +147,19 @@ class PartialityAnalysis:
                 return fits and self._min_size(measured, facts) > 0
             case ir.Operate(_, "sub", (count, ir.Const(_, 1))) if ("count", count, sequence) in facts:
                 return isinstance(count.type, IntType) and count.type.lo > 0
+            case ir.Choose(_, ir.Operate(_, "eq", (ir.Operate(_, "len", (row,)), ir.Const(_, width))), position):
+                # Unpacking reads this position if the length is right.
+                return ("length", row, width) in facts and self._is_position(position, sequence, facts)
+            case ir.Choose(_, ir.Operate(_, "eq", (member, _))) if isinstance(member.type, EnumType):
+                # A lookup in a constant dict compares its key with each of the dict's keys.
+                positions: dict[int, Any] = {}
+                while isinstance(key, ir.Choose) and (rank := _compared_rank(key.condition, member)) is not None:
+                    positions.setdefault(rank, key.then)
+                    key = key.otherwise
+                is_total = len(positions) == member.type.cardinality
+                return is_total and all(self._is_position(option, sequence, facts) for option in positions.values())
+            case ir.Local(IntType(lo=lo, hi=hi)) if lo >= 0 and hi < self._min_size(sequence, facts):
+                return True
         return ("position", key, sequence) in facts
 
     def _has_iteration(self, loop: ir.Loop, facts: PathFacts) -> bool:
@@ -176,9 +195,10 @@ class PartialityAnalysis:
                 return self.implied_facts(inner, not value)
             case ir.Lazy(_, operator, arguments) if value == (operator == "and"):
                 return NO_FACTS.union(*(self.implied_facts(argument, value) for argument in arguments))
-            case ir.Operate(_, "eq", (ir.Operate(_, "tag", (message,)), ir.Const(_, int(tag)))) if value:
+            case ir.Operate(_, "eq", (ir.Operate(_, "tag", (message,)), ir.Const(_, int(tag)))):
                 assert isinstance(message.type, UnionType)
-                return frozenset({("variant", self.normalize(message), message.type.options[tag])})
+                kind = "variant" if value else "other variant"
+                return frozenset({(kind, self.normalize(message), message.type.options[tag])})
             case ir.Operate(_, "eq", (left, right)) if not value:
                 pair = self.normalize(left), self.normalize(right)
                 if isinstance(pair[1], ir.Const) and pair[1].value == 0:
@@ -192,6 +212,8 @@ class PartialityAnalysis:
     def _length_facts(self, length: Any, bound: Any, *, is_strict: bool) -> PathFacts:
         """Return the facts that `length > bound` implies, or `length >= bound` unless `is_strict`."""
         length, bound = self.normalize(length), self.normalize(bound)
+        if isinstance(length, ir.Operate) and length.operator == "min2":
+            return NO_FACTS.union(*(self._length_facts(part, bound, is_strict=is_strict) for part in length.arguments))
         if not isinstance(length, ir.Operate) or length.operator != "len":
             return NO_FACTS
         [collection] = length.arguments
@@ -234,6 +256,32 @@ class PartialityAnalysis:
             case ir.Index(_, ir.Display(SeqType(), items), ir.Const(_, int(position))) if 0 <= position < len(items):
                 return items[position]
         return node
+
+
+def _compared_rank(condition: Any, member: Any) -> int | None:
+    match condition:
+        case ir.Operate(_, "eq", (left, ir.Const(_, int(rank), None))) if left == member:
+            return rank
+    return None
+
+
+def _row_facts(row: ir.Local, table: Any) -> PathFacts:
+    """Return the facts about an element of a normalized collection, if all its elements are tuples of one length."""
+    match table:
+        case ir.Operate(_, "combinations" | "permutations"):
+            widths = {2}
+        case ir.Display(_, rows):
+            widths = set(map(_width, rows))
+        case ir.Fold(_, "seq" | "set", _, element):
+            widths = {_width(element)}
+        case _:
+            return NO_FACTS
+    width = widths.pop() if len(widths) == 1 else 0
+    return frozenset({("length", row, width), ("longer", row, width - 1)}) if width else NO_FACTS
+
+
+def _width(row: Any) -> int:
+    return len(row.elements) if isinstance(row, ir.Display) and isinstance(row.type, SeqType) else 0
 
 
 def _unchanged(facts: PathFacts, code: Any) -> PathFacts:
