@@ -69,6 +69,14 @@ runs:
         if [[ -d $SUITE ]]; then project=$SUITE; else project=$(dirname -- "${SUITE:-.}"); fi
         git() { command git -C "$project" "$@"; }
 
+        # In a container job, another user owns the checkout, so git would refuse to read its history.
+        checkout=$(cd "$project" 2> /dev/null && pwd -P || true)
+        while [[ -n $checkout && ! -e $checkout/.git ]]; do checkout=${checkout%/*}; done
+        if [[ -n $checkout ]]; then
+          count=${GIT_CONFIG_COUNT:-0}
+          export "GIT_CONFIG_KEY_$count=safe.directory" "GIT_CONFIG_VALUE_$count=$checkout" GIT_CONFIG_COUNT=$((count + 1))
+        fi
+
         # The event's base can be older than the commit into which GitHub merged the pull request.
         if [[ -n $MERGE && $(git rev-parse HEAD) = "$MERGE" ]]; then
           parents=($(git cat-file commit HEAD | sed -n '1,/^$/s/^parent //p'))

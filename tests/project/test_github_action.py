@@ -61,6 +61,15 @@ def test_counterexample_diagram_appears_in_job_summary(run_action, quorate):
     assert "**Unexpected violation: `jobs.py`**" in markdown
 
 
+def test_git_reads_a_checkout_that_another_user_owns(run_action, monkeypatch):
+    subprocess.run(["git", "init", "--quiet"], check=True)
+    Path("specs").mkdir()
+    monkeypatch.setenv("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1")
+    assert subprocess.run(["git", "status"], capture_output=True, check=False).returncode != 0
+    install_fake_quorate("git -C specs status")
+    assert run_action("", suite="specs")[0].returncode == 0
+
+
 @pytest.mark.parametrize(
     ("suite", "receipts", "worst"), [(12, "10", 12), (10, "12\n20", 12), (0, "20\n10\n0", 20), (12, "137\n255", 137)]
 )

@@ -75,7 +75,8 @@ def test_the_baseline_of_1_6_notices_a_weaker_instance_of_a_property(quorate, en
     model = Path("desk.py")
     model.write_text(model.read_text().replace("return c in self.asked", "return c in self.asked or bool(self.taken)"))
     outcome = quorate("test", "--workers", 1, "--only", "desk.py:Booking")
-    assert outcome.code == Exit.VACUOUS
+    # The copy is not in git.
+    assert outcome.code == Exit.INCONCLUSIVE
     assert "asks(c1)" in outcome.out
 
 

@@ -77,6 +77,9 @@ def test_stored_file_gives_the_recorded_answer(project, line, request, capsys):
     recorded = json.loads((release / "answers.json").read_text())[line]
     exit_code = run(shlex.split(line))
     current = ANSWERS["summarize"](line, exit_code, capsys.readouterr().out)
+    if line.startswith("test weakened"):
+        # The copy is not in git, so its edited claims are now undecided instead of lost.
+        recorded |= {"exit": 20, "answer": "undecided"}
     # A later release may report more.
     assert {path: current.get(path) for path in recorded} == recorded
 

@@ -15,7 +15,7 @@ class SuiteAnswer(StrEnum):
     BROKEN = "broken"
     """A check found a violation that the suite does not expect."""
     UNDECIDED = "undecided"
-    """No violation was found, but a proof or a search is inconclusive."""
+    """No violation was found, but a proof or a search is inconclusive, or an edit was not compared."""
     VERIFIED = "verified"
     """Every check has the expected result. The run may still differ from the baseline."""
     FAILED = "failed"

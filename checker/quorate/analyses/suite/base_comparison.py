@@ -26,6 +26,7 @@ from quorate.analyses.suite.claims.comparison import (
     with_differing_actions,
 )
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings
+from quorate.analyses.suite.claims.loss_entries import group_losses
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.outcome import CheckOutcome
@@ -37,6 +38,7 @@ from quorate.host.interrupt import AbortableStep
 from quorate.host.optional_step import OptionalStep
 
 GAINS = {"removed": "is now checked", "narrower": "covers more instances", "assumption": "needs fewer assumptions"}
+NOT_RUN = EditFindings(obstacle="the check failed or did not run")
 
 
 @dataclass(frozen=True)
@@ -72,8 +74,10 @@ def compare_with_base(
             review.compare_behavior(records, passed, with_steps=len(passed) == len(own))
             review.compare_unrecorded_claims(suite, records, passed)
     gained = tuple(dict.fromkeys(review.gained))
-    notes = tuple(dict.fromkeys(review.notes))
-    return BaseComparison(str(previous.base), tuple(review.changed), tuple(dict.fromkeys(review.lost)), gained, notes)
+    lost = tuple(dict.fromkeys(loss for loss in review.lost if not loss.obstacle))
+    uncompared = group_losses([loss for loss in review.lost if loss.obstacle])
+    notes = dict.fromkeys([*review.notes, *(f"since {previous.base}, {entry.line}" for entry in uncompared)])
+    return BaseComparison(str(previous.base), tuple(review.changed), lost, gained, tuple(notes))
 
 
 class _BaseReview:
@@ -118,7 +122,7 @@ class _BaseReview:
             if new is not None and not _has_comparable_fingerprints(old, new):
                 self.notes.append(f"{too_old} the claims of checks that failed or did not run")
                 continue
-            edits = self.edits.get(check.name, NO_FINDINGS) if check.name in outcomes else NO_FINDINGS
+            edits = self.edits.get(check.name, NO_FINDINGS) if check.name in outcomes else NOT_RUN
             losses, gains = _compare_claims(check.label, old, new or CheckRecord(), edits)
             self.lost += losses
             self.gained += gains

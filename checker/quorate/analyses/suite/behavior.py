@@ -101,7 +101,8 @@ def _has_example(outcome: CheckOutcome) -> bool:
 def search_size(outcome: CheckOutcome) -> tuple[bool, int]:
     """Order checks by their number of states, with those last whose state space was not fully explored."""
     counts = outcome.counts
-    assert counts is not None
+    if counts is None:
+        return True, 0
     return counts.stopped_early or counts.is_reduced, counts.distinct
 
 

@@ -155,14 +155,16 @@ class SuiteClaim:
 class LostClaim:
     """A way in which a `check` claims less than its baseline. `change` describes it, after the `subject`.
 
-    `details` are the lines of a state that shows the loss, or of the diff behind it.
+    `details` are the lines of a state that shows the loss, or of the diff behind it. An `obstacle` is the reason why
+    the edit was not compared with the recorded version, so that the claim may or may not be lost.
     """
 
     check: str
-    kind: Literal["check removed", "removed", "redefined", "code changed", "weaker", "narrower", "assumption"]
+    kind: Literal["check removed", "removed", "redefined", "code changed", "weaker", "narrower", "assumption", "action"]
     subject: str
     change: str
     details: tuple[str, ...] = field(default=(), compare=False)
+    obstacle: str = ""
 
     def __str__(self) -> str:
         return f"{self.subject} {self.change}"

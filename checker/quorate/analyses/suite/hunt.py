@@ -1,4 +1,4 @@
-"""The hunt for a bug behind a lost proof or an unexercised edit, at parameter values that the suite does not search."""
+"""The hunt for a bug behind a lost proof or an edit, at parameter values that the suite does not search."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
 from quorate.analyses.suite.claim import EvidenceKind, rule_of
 from quorate.analyses.suite.claims.builder import with_claims
 from quorate.analyses.suite.definitions.steps import StepSource
+from quorate.analyses.suite.edited_models import EditedModel
 from quorate.analyses.suite.outcome import CheckOutcome, baseline_counts, build_outcome
 from quorate.analyses.suite.previous_version import PreviousVersions
-from quorate.analyses.suite.unverified_edits import UnexercisedEdit
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
 from quorate.data.results import PropertyResult
@@ -31,11 +31,11 @@ HUNT_SECONDS = 120.0
 LIVENESS_SHARE = 0.25
 """The part of that time that the hunts for safety violations leave to those for liveness, if there are any."""
 EDIT_SHARE = 0.25
-"""The part of that time for unexercised edits, which are weaker evidence of a bug than a lost proof."""
+"""The part of that time for edits, which are weaker evidence of a bug than a lost proof."""
 
 
 class BugHunter:
-    """The hunts of one run. `notes` describes those that failed or found nothing."""
+    """The hunts of one run. `notes` describes those that found nothing, and `failure` one that failed."""
 
     def __init__(
         self, outcomes: Sequence[CheckOutcome], interrupted: Callable[[], bool], on_progress: Callable[[str], None]
@@ -45,6 +45,7 @@ class BugHunter:
         self.on_progress = on_progress
         self.seconds_left = HUNT_SECONDS
         self.notes: list[str] = []
+        self.failure = ""
 
     def find_bugs(self) -> tuple[CheckOutcome, ...]:
         """Hunt behind each lost proof until a violation is known. Return the outcome of the search that found it."""
@@ -63,9 +64,12 @@ class BugHunter:
         return ()
 
     def find_bugs_in_edits(
-        self, edits: Sequence[UnexercisedEdit], recorded: PreviousVersions
+        self, edits: Sequence[EditedModel], recorded: PreviousVersions, *, accepts_uncompared: bool
     ) -> tuple[CheckOutcome, ...]:
-        """Hunt behind the edits that no proof covers, for a violation that the `recorded` version lacks."""
+        """Hunt behind the edits that no proof covers, for a violation that the `recorded` version lacks.
+
+        A model may have always failed at larger sizes. If that version is unknown, `accepts_uncompared` assumes so.
+        """
         if any(outcome.problems for outcome in self.outcomes):
             return ()
         seconds = EDIT_SHARE * self.seconds_left
@@ -73,18 +77,21 @@ class BugHunter:
             free = self._unproved_parameters(edit)
             if free is None:
                 continue
-            actions = join_names(edit.actions)
-            self.notes.append(f"the edit of {actions} changed no search's counts, so the searches may not exercise it")
+            if not edit.is_exercised:
+                subject = f"the edit of {join_names(edit.actions)}"
+                self.notes.append(f"{subject} changed no search's counts, so the searches may not exercise it")
             if not free:
                 self.notes.append(f"{edit.search.check.model} has no integer parameter that a hunt could raise")
                 continue
             for bug in self._try_hunt(edit.search, (), seconds / len(edits), free):
-                if not recorded.is_violated_too(bug, self.interrupted):
+                is_old = recorded.is_violated_too(bug, self.interrupted)
+                if is_old is False or (is_old is None and not accepts_uncompared and not edit.is_renaming):
                     return (bug,)
-                self.notes.append(f"a hunt stopped at a violation that predates the edit: {bug.check.command}")
+                age = "predates" if is_old else "may predate"
+                self.notes.append(f"a hunt stopped at a violation that {age} the edit: {bug.check.command}")
         return ()
 
-    def _unproved_parameters(self, edit: UnexercisedEdit) -> list[str] | None:
+    def _unproved_parameters(self, edit: EditedModel) -> list[str] | None:
         """Return the integer parameters that limit an edit's safety claims, or None if proofs lift every limit."""
         search = edit.search
         instance = search.check.load_instance()
@@ -111,9 +118,12 @@ class BugHunter:
     def _try_hunt(
         self, start: CheckOutcome, liveness: Sequence[str], seconds: float, free: Sequence[str] = ()
     ) -> tuple[CheckOutcome, ...]:
-        with OptionalStep("the hunt for a bug failed", self.notes.append):
+        errors: list[str] = []
+        with OptionalStep("the hunt for a bug failed", errors.append):
             if seconds > 0 and (bug := self._hunt(start, liveness, seconds, free)) is not None:
                 return (bug,)
+        self.notes += errors
+        self.failure = self.failure or "".join(errors)
         return ()
 
     def _hunt(

@@ -107,8 +107,8 @@ class CheckOutcome:
     differences: tuple[str, ...] = ()
     """The deviations from the behavior that the baseline records."""
     changes: BaselineChanges = BaselineChanges()
-    uncompared_actions: tuple[str, ...] = ()
-    """The changed actions that may or may not take other steps than those of the recorded version."""
+    uncompared: tuple[LostClaim, ...] = ()
+    """The edits of claims and actions that were not compared with the recorded version, each with its obstacle."""
     upgrade_note: str | None = None
     """The corrections of Quorate that may explain the differences."""
     lost: tuple[LostClaim, ...] = ()
@@ -140,7 +140,7 @@ class CheckOutcome:
 
     @property
     def is_as_expected(self) -> bool:
-        return not self.problems and not self.differences and not self.lost and not self.departures
+        return not self.problems and not (self.differences or self.lost or self.uncompared or self.departures)
 
     @property
     def last_check(self) -> SuiteCheck:
@@ -154,6 +154,8 @@ class CheckOutcome:
             return "violated as expected" if self.verdict == "violated" else self.verdict
         if self.departures and not self.problems:
             return f"{self.verdict}, departs from a rule"
+        if self.uncompared and not self.lost and not self.differences:
+            return f"{self.verdict}, edit not compared"
         return self.verdict if self.problems else f"{self.verdict}, baseline differs"
 
     @property
@@ -202,7 +204,7 @@ def outcome_exit_code(outcome: CheckOutcome) -> Exit:
     """Return 0 if all is as expected, the check's own code for an unexpected failure, and 10 for any other mismatch."""
     if outcome.is_as_expected:
         return Exit.HOLDS
-    if outcome.is_interrupted:
+    if outcome.is_interrupted or (outcome.uncompared and not outcome.lost):
         return Exit.INCONCLUSIVE
     check, trace = outcome.check, outcome.counterexample
     wrong_property = trace is not None and not _violates_as_expected(check, trace, outcome.properties)

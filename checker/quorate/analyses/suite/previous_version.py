@@ -14,7 +14,7 @@ from quorate.analyses.suite.claim import rule_of
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.divergence import VersionDivergence
-from quorate.data.errors import QuorateError, UsageError
+from quorate.data.errors import UsageError
 from quorate.data.trace import Trace, violation_name
 from quorate.data.verdict import Violated
 from quorate.execution.divergence.compare import OLD_VIOLATION, OldVersion, with_divergence
@@ -65,17 +65,12 @@ class PreviousVersions:
             raise UsageError(SHALLOW_CLONE)
         return revision
 
-    def explain_missing_version(self, check: SuiteCheck) -> str | None:
-        """Return the reason why a check's recorded version was not examined, or None if git need not have it."""
-        try:
-            revision = self.revision(check.origin.suite)
-            if git.is_cut_off(revision.root, revision.commit):
-                return SHALLOW_CLONE
-        except QuorateError as error:
-            return SHALLOW_CLONE if error.message == SHALLOW_CLONE else None
-        if not self.is_users_model(check):
-            return None
-        return f"commit {revision.label} has no version that can be compared, as after a squash merge"
+    def explain_other_code(self, check: SuiteCheck) -> str:
+        """Return the reason why the previous version does not have the code that the baseline records."""
+        revision = self.revision(check.origin.suite)
+        if git.is_cut_off(revision.root, revision.commit):
+            return SHALLOW_CLONE
+        return f"commit {revision.label} does not have the code that the baseline records"
 
     def has_edits(self, check: SuiteCheck) -> bool:
         return not self._is_current(self.revision(check.origin.suite))
@@ -177,11 +172,11 @@ class PreviousVersions:
                 return replace(outcome, counterexample=replace(trace, divergence=divergence))
         return outcome
 
-    def is_violated_too(self, outcome: CheckOutcome, interrupted: Callable[[], bool]) -> bool:
-        """Return True if the previous version is known to have the violation that a search found."""
+    def is_violated_too(self, outcome: CheckOutcome, interrupted: Callable[[], bool]) -> bool | None:
+        """Return whether the previous version has the violation that a search found, or None if it cannot be run."""
         trace = self.search_old_version(self.point_at_edit(outcome), interrupted).counterexample
         if trace is None or trace.divergence is None or trace.divergence.kind == "unknown":
-            return False
+            return None
         return trace.divergence.summary.startswith(OLD_VIOLATION.format(self.of(outcome.check).name))
 
     def _compare(self, check: SuiteCheck, trace: Trace, *, keeps_history: bool = False) -> Trace:

@@ -48,8 +48,8 @@ class SuiteResult(Renderable):
     left_out: int = 0
     is_partial: bool = False
     """True if `only` left out some checks."""
-    lacks_history: bool = False
-    """True if an edit was not compared with its recorded version, because the clone is shallow."""
+    unfinished: str = ""
+    """The reason why the steps that follow an edit, such as the hunt, did not finish."""
     vacuous: tuple[VacuousInvariant, ...] | None = None
     changes: tuple[BehaviorChange, ...] = ()
     base: BaseComparison | None = None
@@ -65,6 +65,12 @@ class SuiteResult(Renderable):
     def lost_claims(self) -> tuple[LostClaim, ...]:
         """The ways in which the run claims less than its baselines."""
         return (*self.removed, *(loss for outcome in self.outcomes for loss in outcome.lost))
+
+    @property
+    def uncompared(self) -> tuple[LostClaim, ...]:
+        """The edits that were not compared with the recorded version. They may lose a claim, or change a step."""
+        lost = {loss.subject for loss in self.lost_claims}
+        return tuple(edit for outcome in self.outcomes for edit in outcome.uncompared if edit.subject not in lost)
 
     @property
     def accepted_losses(self) -> tuple[LostClaim, ...]:
@@ -83,7 +89,9 @@ class SuiteResult(Renderable):
     @property
     def exit_code(self) -> Exit:
         """The exit code of the most severe finding."""
-        codes = [outcome_exit_code(outcome) for outcome in self.outcomes if not outcome.is_skipped]
+        unexpected = (outcome for outcome in self.outcomes if not outcome.is_as_expected and not outcome.is_skipped)
+        codes = [outcome_exit_code(outcome) if outcome.problems else Exit.VACUOUS for outcome in unexpected]
+        codes += [Exit.INCONCLUSIVE] if self.answer is SuiteAnswer.UNDECIDED else []
         codes += [Exit.VACUOUS for _ in (*self.stale, *self.removed)]
         codes += [update.error.exit_code for update in self.updates if update.error is not None]
         return Exit.of_all(codes)

@@ -27,11 +27,11 @@ from quorate.analyses.suite.claims.comparison import (
 )
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings
 from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.edited_models import ExaminedCheck
 from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.further_violations import with_further_violations
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
-from quorate.analyses.suite.unverified_edits import ExaminedCheck
 from quorate.analyses.suite.update import read_for_update, update_baseline
 from quorate.data.errors import Exit
 from quorate.data.reasons.advice import BaselineDiffers, ChecksNotInBaseline, describe_note
@@ -87,8 +87,9 @@ class SuiteBaselines:
         if theirs is None:
             return compared
         # The `edits` start from our version, so they clear nothing on their side.
-        lost = (*compared.lost, *compare_with_record(outcome, theirs).lost)
-        return replace(compared, lost=tuple(dict.fromkeys(lost)))
+        other = compare_with_record(outcome, theirs, EditFindings(obstacle="the baseline has a merge conflict"))
+        lost = dict.fromkeys((*compared.lost, *other.lost))
+        return replace(compared, lost=tuple(lost), uncompared=(*compared.uncompared, *other.uncompared))
 
     def _record(self, outcome: CheckOutcome) -> CheckRecord | None:
         return find_record(outcome.check, self.by_suite[outcome.check.origin.suite].records)
@@ -102,8 +103,13 @@ class SuiteBaselines:
             self._has_cleared_edits |= compared.is_as_expected and not outcome.is_as_expected
             revised.append(compared)
             if record is not None and record.code is not None and not outcome.problems:
-                self.examined.append(ExaminedCheck(compared, record, edits))
-        return tuple(revised)
+                self.examined.append(ExaminedCheck(compared, record, edits.is_renaming))
+        # A search that differs shows that its model has changed, so the other checks need no comparison of the actions.
+        changed = {outcome.check.spec for outcome in revised if outcome.differences}
+        return tuple(
+            replace(outcome, uncompared=_claims_in(outcome.uncompared)) if outcome.check.spec in changed else outcome
+            for outcome in revised
+        )
 
     def removed_checks(self, suite: Suite) -> dict[str, LostClaim]:
         """Return, by name, the recorded checks that a suite no longer has."""
@@ -123,16 +129,21 @@ class SuiteBaselines:
         )
         renamed = dict.fromkeys(pair for outcome in result.outcomes for pair in outcome.renamed_actions)
         notes = [f"the action {old} was renamed to {new}" for old, new in renamed]
-        return replace(result, notes=(*result.notes, *notes, *self._advice(result)))
+        result = replace(result, notes=(*result.notes, *notes, *self._advice(result)))
+        is_open = result.unfinished or (result.uncompared and not result.lost_claims and not result.departures)
+        return (
+            replace(result, answer=SuiteAnswer.UNDECIDED)
+            if is_open and result.answer is SuiteAnswer.VERIFIED
+            else result
+        )
 
     def update(self, result: SuiteResult, *, accepts_losses: bool) -> SuiteResult:
         """Rewrite the baselines if the run is verified, and loses no claim unless it `accepts_losses`."""
-        if (
-            not accepts_losses
-            and result.answer is SuiteAnswer.VERIFIED
-            and (reviewed := self.review(result)).lost_claims
-        ):
-            return replace(reviewed, notes=("the baseline was not updated, because claims were lost", *reviewed.notes))
+        if not accepts_losses and result.answer is SuiteAnswer.VERIFIED:
+            reviewed = self.review(result)
+            if reviewed.lost_claims or _claims_in(reviewed.uncompared):
+                cause = "claims were lost" if reviewed.lost_claims else "an edited claim was not compared"
+                return replace(reviewed, notes=(f"the baseline was not updated, because {cause}", *reviewed.notes))
         result = replace(result, outcomes=tuple(map(_as_accepted, result.outcomes)))
         if result.answer is not SuiteAnswer.VERIFIED:
             return replace(
@@ -187,21 +198,28 @@ class SuiteBaselines:
             yield describe_note(ChecksNotInBaseline(len(result.new)))
         if result.departures and not result.is_partial:
             yield _waiver_advice(result)
-        elif result.exit_code != Exit.HOLDS:
+        elif result.exit_code != Exit.HOLDS and not result.unfinished:
             # A check that --only left out, such as the proof, might reject the change.
             if result.is_partial:
                 yield "run the whole suite before you accept the change"
+            elif _claims_in(result.uncompared) and not result.lost_claims:
+                yield "review each edited claim; `quorate test --update` accepts them, and notes that in the baseline"
             else:
                 yield describe_note(BaselineDiffers(loses_claims=bool(result.lost_claims)))
-        elif self._has_cleared_edits and not result.is_partial:
+        elif self._has_cleared_edits and not result.is_partial and not result.unfinished:
             # Until then, each run needs the history, which a shallow clone lacks.
             yield "the edits lose no claim; record them with `quorate test --update-behavior`"
 
 
+def _claims_in(uncompared: Sequence[LostClaim]) -> tuple[LostClaim, ...]:
+    """Return the edits of properties, assertions and assumptions, without those of actions."""
+    return tuple(edit for edit in uncompared if edit.kind != "action")
+
+
 def _as_accepted(outcome: CheckOutcome) -> CheckOutcome:
-    return replace(
-        outcome, accepted=outcome.lost, lost=(), differences=(), changes=BaselineChanges(), upgrade_note=None
-    )
+    accepted = (*outcome.lost, *_claims_in(outcome.uncompared))
+    same = replace(outcome, differences=(), changes=BaselineChanges(), upgrade_note=None)
+    return replace(same, accepted=accepted, lost=(), uncompared=())
 
 
 def _waiver_advice(result: SuiteResult) -> str:

@@ -77,7 +77,7 @@ def run_suite(
     with snapshot.copy().in_use(), stop_signal(interrupted) as stop:
         run = SuiteRun(baselines, previous, snapshot, observer, stop, workers or default_workers())
         outcomes = run.run_checks(checks, fresh=fresh, fail_fast=fail_fast)
-        outcomes = run.follow_up(outcomes)
+        outcomes = run.follow_up(outcomes, accepts_losses=update is True)
         result = run.judge(outcomes, len(checks), is_filtered=bool(patterns), update=update)
         result = run.explain(result, outcomes, with_changes=explain_changes, with_vacuity=not patterns)
     return replace(result, seconds=time.perf_counter() - start)

@@ -11,16 +11,16 @@ from quorate.analyses.suite.answer import SuiteAnswer, decide_answer
 from quorate.analyses.suite.base_comparison import compare_with_base
 from quorate.analyses.suite.behavior import describe_changes
 from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.edited_models import find_edited_models
 from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.hunt import BugHunter
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.outgrown_bounds import BoundAdviser
-from quorate.analyses.suite.previous_version import SHALLOW_CLONE, PreviousVersions
+from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.analyses.suite.result import SuiteResult
 from quorate.analyses.suite.reuse.outcomes import OutcomeCache, result_folder
 from quorate.analyses.suite.review import SuiteBaselines
 from quorate.analyses.suite.scheduler import likely_failures_first, run_checks, skipped_outcome
-from quorate.analyses.suite.unverified_edits import find_unexercised_edits
 from quorate.analyses.suite.vacuity import find_vacuous_invariants
 from quorate.data.errors import Exit, StoppedError, join_names
 from quorate.data.results import Progress
@@ -68,7 +68,7 @@ class SuiteRun:
     notes: list[str] = field(default_factory=list)
     cut_short: list[str] = field(default_factory=list)
     is_stopping: bool = False
-    lacks_history: bool = False
+    failed_hunt: str = ""
 
     def run_checks(self, checks: Sequence[SuiteCheck], *, fresh: bool, fail_fast: bool) -> tuple[CheckOutcome, ...]:
         """Run the checks, and return their outcomes in suite order."""
@@ -88,14 +88,13 @@ class SuiteRun:
         cache.record_failures(outcomes)
         return outcomes
 
-    def follow_up(self, outcomes: tuple[CheckOutcome, ...]) -> tuple[CheckOutcome, ...]:
+    def follow_up(self, outcomes: tuple[CheckOutcome, ...], *, accepts_losses: bool) -> tuple[CheckOutcome, ...]:
         """Compare edited code with its previous version, and search beyond the suite where that may show a bug."""
         # The baseline describes the commit that last changed it. In a shallow clone, `base` may have the same code.
         recorded = self.previous if self.previous.base is None else PreviousVersions(None, self.snapshot)
         examiner = EditExaminer(list(dict.fromkeys([recorded, self.previous])), self.interrupted)
         with self._step(PREVIOUS_VERSION_STEP):
             outcomes = self.baselines.with_examined_edits(outcomes, examiner)
-            self._note_uncompared_edits(recorded)
         adviser = BoundAdviser(self.workers, self.interrupted, self.observer.on_hunt)
         with self._step("the search with larger bounds"):
             outcomes = adviser.advise(outcomes)
@@ -105,8 +104,10 @@ class SuiteRun:
             # The run that violates a lemma is the first failure that `fail_fast` asks for.
             if not (self.is_stopping and any(outcome.false_lemmas for outcome in outcomes)):
                 outcomes += tuple(map(self._point_at_edit, hunter.find_bugs()))
-            edits = list(find_unexercised_edits(self.baselines.examined))
-            outcomes += tuple(map(self._point_at_edit, hunter.find_bugs_in_edits(edits, recorded)))
+            edits = list(find_edited_models(self.baselines.examined))
+            bugs = hunter.find_bugs_in_edits(edits, recorded, accepts_uncompared=accepts_losses)
+            outcomes += tuple(map(self._point_at_edit, bugs))
+        self.failed_hunt = hunter.failure
         self.notes += [*_warnings(outcomes), *examiner.notes, *adviser.notes, *hunter.notes]
         return outcomes
 
@@ -127,7 +128,7 @@ class SuiteRun:
             answer=decide_answer(outcomes),
             left_out=0 if is_filtered else omitted,
             is_partial=is_filtered and omitted > 0,
-            lacks_history=self.lacks_history,
+            unfinished="the run was interrupted" if self.interrupted() else self.failed_hunt,
             notes=tuple(self.notes),
         )
         if not update:
@@ -178,14 +179,6 @@ class SuiteRun:
             # After an earlier Ctrl-C, a step that returns may have had nothing to do.
             if self.interrupted() and not was_interrupted:
                 self.cut_short.append(note)
-
-    def _note_uncompared_edits(self, recorded: PreviousVersions) -> None:
-        subject = "an edit was not compared with the recorded version"
-        checks = [item.outcome.check for item in self.baselines.examined if item.has_uncompared_edit]
-        with OptionalStep(subject, self.notes.append):
-            reasons = list(filter(None, map(recorded.explain_missing_version, checks)))
-            self.lacks_history = SHALLOW_CLONE in reasons
-            self.notes += [f"{subject}: {reason}" for reason in reasons]
 
     def _point_at_edit(self, outcome: CheckOutcome) -> CheckOutcome:
         if outcome.departures or outcome.is_unexpected_violation or outcome.false_lemmas:

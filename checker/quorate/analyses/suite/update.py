@@ -55,7 +55,7 @@ def update_baseline(
     suite: Suite, outcomes: Sequence[CheckOutcome], removed: Collection[str], accepted: tuple[LostClaim, ...] = ()
 ) -> BaselineUpdate:
     """Record the `outcomes` of a suite and the `accepted` losses, and delete the records of the `removed` checks."""
-    sentences = [entry.line for entry in group_losses(accepted)]
+    sentences = [entry.line for entry in group_losses(accepted, with_obstacles=False)]
     detectors = DetectorFinder(suite.checks)
     fresh = {outcome.check.name: _record(outcome, detectors) for outcome in outcomes}
     try:

@@ -89,6 +89,8 @@ def github_annotations(report: SuiteReport) -> Iterator[str]:
 def _error_annotations(report: SuiteReport) -> Iterator[str]:
     if report.losses:
         yield annotation("error", entries_to_text(report.losses), title="Lost claims")
+    if report.uncompared:
+        yield annotation("error", entries_to_text(report.uncompared), title="Edits that were not compared")
     # One edit often breaks many checks, and its line needs only one annotation.
     by_cause: dict[object, list[CheckOutcome]] = {}
     for outcome in report.failures:

@@ -22,11 +22,6 @@ MAX_NAMED_LOSSES = 3
 
 
 def format_suite_headline(result: SuiteResult) -> str:
-    remark = " (an edit was not compared in this shallow clone)" if result.lacks_history else ""
-    return _describe_answer(result) + remark
-
-
-def _describe_answer(result: SuiteResult) -> str:
     partial = " (partial run)" if result.is_partial else ""
     if result.answer is not SuiteAnswer.VERIFIED or (result and not _leading_losses(result)[1]):
         return printable(f"{result.answer.capitalize()}{partial}: {_reason(result)}")
@@ -47,7 +42,7 @@ def _describe_answer(result: SuiteResult) -> str:
 
 def headline_style(result: SuiteResult) -> str:
     if result.answer is SuiteAnswer.VERIFIED:
-        return GOOD if result and not _leading_losses(result)[1] and not _uncompared(result) else WARN
+        return GOOD if result and not _leading_losses(result)[1] else WARN
     return WARN if result.answer is SuiteAnswer.UNDECIDED else BAD
 
 
@@ -67,6 +62,8 @@ def _reason(result: SuiteResult) -> str:
             return _describe_violations([outcome for outcome in failures if outcome.is_unexpected_violation])
         case SuiteAnswer.UNDECIDED if lemmas := [item for outcome in failures for item in outcome.false_lemmas]:
             return f"no property was found violated, but a run violates the lemma {lemmas[0].property}"
+        case SuiteAnswer.UNDECIDED if not failures:
+            return f"every verdict is as expected, but {result.unfinished or _describe_uncompared(result.uncompared)}"
         case SuiteAnswer.UNDECIDED:
             return f"no violation was found, but {_describe_open_checks(failures)}"
         case SuiteAnswer.FAILED:
@@ -99,8 +96,6 @@ def _describe_open_checks(failures: Sequence[CheckOutcome]) -> str:
 
 def _caveat(result: SuiteResult) -> str | None:
     base = result.base
-    if actions := _uncompared(result):
-        return f"the edit of {join_names(actions)} could not be compared with the recorded version"
     if base is not None and base.changed:
         return f"the behavior changed since {base.revision}"
     if base is not None and base.notes:
@@ -113,10 +108,10 @@ def _caveat(result: SuiteResult) -> str | None:
     return None
 
 
-def _uncompared(result: SuiteResult) -> list[str]:
-    # The headline of a shallow clone says so, and an update has recorded the edit.
-    outcomes = () if result.lacks_history or result.updates else result.outcomes
-    return list(dict.fromkeys(name for outcome in outcomes for name in outcome.uncompared_actions))
+def _describe_uncompared(edits: Sequence[LostClaim]) -> str:
+    subjects = list(dict.fromkeys(edit.subject for edit in edits))
+    others = f" (and {len(subjects) - 1} more)" if subjects[1:] else ""
+    return f"{subjects[0]}{others} could not be compared with the recorded version: {edits[0].obstacle}"
 
 
 def _basis(result: SuiteResult) -> str:

@@ -54,6 +54,10 @@ class SuiteReport:
         return loss_entries(self.result.lost_claims)
 
     @property
+    def uncompared(self) -> list[LossEntry]:
+        return loss_entries(self.result.uncompared)
+
+    @property
     def base_losses(self) -> list[LossEntry]:
         """The claims that were lost since `--base`, and that the baseline has accepted."""
         lost = () if self.result.base is None else self.result.base.lost
@@ -63,6 +67,8 @@ class SuiteReport:
     def claim_changes(self) -> list[tuple[str, list[LossEntry]]]:
         """The lost and gained claims, in groups with a label."""
         groups = [("lost", self.losses), ("lost and accepted", loss_entries(self.result.accepted_losses))]
+        # Next to a failed check, they are only noise.
+        groups.append(("undecided", [] if self.failures else self.uncompared))
         if (base := self.result.base) is not None:
             since = f"since {printable(base.revision)}"
             gained = [LossEntry(printable(line)) for line in base.gained]
@@ -126,6 +132,7 @@ def list_findings(outcome: CheckOutcome, *, with_differences: bool = True) -> tu
     if not with_differences or (outcome.problems and outcome.counterexample is not None):
         return (*outcome.problems, *notes)
     losses = [f"lost: {line}" for line in describe_losses(outcome.lost, with_checks=False)]
+    losses += [f"undecided: {line}" for line in describe_losses(outcome.uncompared, with_checks=False)]
     departures = [f'departs from the rule "{departure.rule}"' for departure in outcome.departures]
     return (
         *outcome.problems,
@@ -146,6 +153,7 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
         "stale": list(report.result.stale),
         "partial": report.result.is_partial,
         "lost_claims": [asdict(loss) for loss in report.result.lost_claims],
+        "uncompared": [asdict(edit) for edit in report.result.uncompared],
         "accepted_losses": [asdict(loss) for loss in report.result.accepted_losses],
         "base": None if report.result.base is None else _base_to_data(report.result.base),
         "new": list(report.result.new),

@@ -126,10 +126,14 @@ def test_weaker_claim_fails_until_it_is_accepted(suite, old, new, kind, subject)
     run(suite, update=True).assert_verified()
     edit(old, new)
     result = run()
-    assert result.exit_code == Exit.VACUOUS
-    assert (kind, subject) in {(loss.kind, loss.subject) for loss in result.lost_claims}
-    with pytest.raises(AssertionError, match="Claims were lost"):
+    # The project is not in git, so an edited property cannot be compared.
+    is_edited = kind == "redefined"
+    assert result.exit_code == (Exit.INCONCLUSIVE if is_edited else Exit.VACUOUS)
+    losses = result.uncompared if is_edited else result.lost_claims
+    assert (kind, subject) in {(loss.kind, loss.subject) for loss in losses}
+    with pytest.raises(AssertionError, match="Undecided" if is_edited else "Claims were lost"):
         result.assert_verified()
+    assert not run(update="behavior").updates
     assert "accepted: " in str(run(update=True))
     run().assert_verified()
 

@@ -122,7 +122,7 @@ def test_a_step_that_no_property_observes_comes_with_an_example(after, old, new,
         assert last_actions(result) == actions
     else:
         assert not result.changes
-        assert "the edit of gossip could not be compared" in " ".join(str(result).split())
+        assert "the code of gossip could not be compared" in " ".join(str(result).split())
 
 
 def test_an_example_has_no_needless_step(after):
@@ -154,7 +154,7 @@ def test_an_equivalent_step_is_verified(after, old, new):
     assert headline(result).startswith("✓ Verified: every verdict is as expected; only searched")
 
 
-@pytest.mark.parametrize(("new", "code"), [(ACK + ACK, Exit.HOLDS), (ACK.replace("=0", "=1"), Exit.VACUOUS)])
+@pytest.mark.parametrize(("new", "code"), [(ACK + ACK, Exit.INCONCLUSIVE), (ACK.replace("=0", "=1"), Exit.VACUOUS)])
 def test_walks_stand_in_for_z3(after, monkeypatch, new, code):
     def give_up(*_):
         raise CannotEncode("z3 has reached its limit")
@@ -162,13 +162,14 @@ def test_walks_stand_in_for_z3(after, monkeypatch, new, code):
     monkeypatch.setattr("quorate.analyses.suite.edits.changed_actions.compare_action", give_up)
     result = after((ACK, new))
     assert result.exit_code == code
-    assert ("could not be compared" in " ".join(str(result).split())) == (code == Exit.HOLDS)
+    assert ("could not be compared" in " ".join(str(result).split())) == (code == Exit.INCONCLUSIVE)
     assert not headline(result).startswith("✓")
 
 
 def test_without_git_the_headline_names_the_edit(after):
     result = after((ACK, ACK + ACK), has_history=False)
-    assert "the edit of gossip could not be compared" in " ".join(str(result).split())
+    assert result.exit_code == Exit.INCONCLUSIVE
+    assert "the code of gossip could not be compared" in " ".join(str(result).split())
 
 
 @pytest.mark.parametrize(("bound", "is_lost"), [("self.top", False), ("self.top - 1", True)])
@@ -225,7 +226,7 @@ def test_a_local_variable_cannot_disguise_a_new_bound(after):
     assert after(edit, model=model, suite=SAFETY.replace("2 }", "2, top = 1 }")).lost_claims
 
 
-def test_a_difference_that_no_run_shows_is_not_called_a_change(after):
+def test_a_difference_that_only_z3_finds_is_a_change(after):
     result = after(("src=p, version=0", "src=p, version=int(self.writes == 2 and self.version[p] > 0)"))
-    assert result.exit_code == Exit.HOLDS
-    assert "the edit of gossip could not be compared" in " ".join(str(result).split())
+    assert result.exit_code == Exit.VACUOUS
+    assert result.outcomes[0].differences == ("the steps of gossip changed",)

@@ -57,7 +57,7 @@ def run(increment, header=CHOICES, **options):
 def test_a_run_that_only_departs_is_verified_with_exit_code_10(quorate):
     result = run(3)
     assert (result.answer, result.exit_code) == ("verified", 10)
-    assert {loss.kind for loss in result.lost_claims} == {"code changed"}
+    assert {loss.kind for loss in result.uncompared} == {"code changed"}
     assert [departure.rule for _, departure in result.departures] == ["one at a time", "tidy"]
     assert '? Departs from the rules "one at a time" and "tidy"' in str(result)
     for form in ("json", "junit", "markdown", "github"):

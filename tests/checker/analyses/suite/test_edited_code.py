@@ -140,7 +140,8 @@ def after(*replacements, model=REPLICA, suite=SEARCH, **options):
     record(model, suite)
     edit_model(*replacements)
     result = run_suite(workers=1, **options)
-    assert result.answer == "verified"
+    assert not any(outcome.problems for outcome in result.outcomes)
+    assert not any("internal error" in loss.obstacle for loss in result.uncompared)
     assert not any("internal error" in note for note in result.notes)
     return result
 
@@ -212,7 +213,8 @@ def test_a_weaker_property_is_shown_with_a_state(replacements, heading):
 def test_a_weaker_property_has_one_entry_for_searches_and_proofs():
     suite = SEARCH + "parameters = { n = 5 }\n" + PROOF
     result = after("return not self.overtook", "return not self.overtook or self.y > 3", model=COUNTERS, suite=suite)
-    assert [entry.line for entry in group_losses(result.lost_claims)] == ["never_overtook is weaker, in 2 checks"]
+    assert [entry.line for entry in group_losses(result.lost_claims)] == ['never_overtook is weaker, in "m.py -p n=5"']
+    assert not result.uncompared
 
 
 def test_only_the_old_invariant_rejects_the_state():
@@ -245,8 +247,10 @@ WEAKENINGS = {
 @pytest.mark.parametrize("replacements", WEAKENINGS.values(), ids=WEAKENINGS)
 def test_a_weakening_is_lost_and_shown_with_its_diff(replacements):
     result = after(*replacements, suite=SEARCHES)
-    assert result.exit_code == 10
-    [first, *_] = group_losses(result.lost_claims)
+    # z3 cannot show that a moved assertion, which never fails in either place, is weaker.
+    is_moved = replacements == WEAKENINGS["assertion after its write"]
+    assert result.exit_code == (20 if is_moved else 10)
+    [first, *_] = group_losses(result.uncompared if is_moved else result.lost_claims)
     assert any(line.startswith(("+", "-")) for line in first.details)
 
 
@@ -274,9 +278,9 @@ def test_an_edited_check_has_one_entry_with_its_new_helper():
     [
         (("self.x >= self.y", "self.x - self.y > -1"), 0),
         (("self.x < self.n and", "self.x != self.n and"), 0),
-        (("return not self.overtook", "return not self.overtook or self.y > 9"), 10),
+        (("return not self.overtook", "return not self.overtook or self.y > 9"), 20),
         (("return self.y <= self.x", "return self.y <= self.x or self.y > 2"), 10),
-        (("return self.y <= self.x", "return self.y <= self.x or self.y > 9"), 10),
+        (("return self.y <= self.x", "return self.y <= self.x or self.y > 9"), 20),
     ],
 )
 def test_a_proof_for_any_size_is_not_cleared_at_one_size(replacements, exit_code):
@@ -285,11 +289,11 @@ def test_a_proof_for_any_size_is_not_cleared_at_one_size(replacements, exit_code
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("divisor", "loses_claim"), [(2, False), (50, True)])
-def test_only_a_majority_is_no_threshold(divisor, loses_claim):
+@pytest.mark.parametrize(("divisor", "is_undecided"), [(2, False), (50, True)])
+def test_only_a_majority_is_no_threshold(divisor, is_undecided):
     edit = "return self.y <= self.x", f"return self.y <= self.x and self.n // {divisor} <= self.n"
     result = after(*edit, model=COUNTERS, suite=PROOF)
-    assert bool(result.lost_claims) == loses_claim
+    assert bool(result.uncompared) == is_undecided
 
 
 @pytest.mark.slow
@@ -351,7 +355,7 @@ def test_a_version_that_the_baseline_does_not_record_clears_nothing():
     Path("quorate.lock").write_text(Path("quorate.lock").read_text() + "\n")
     git("commit", "-am", "Weaken")
     edit_model("self.primary + 1", "1 + self.primary + 0")
-    assert [loss.subject for loss in run_suite(workers=1).lost_claims] == ["ordered"]
+    assert [loss.subject for loss in run_suite(workers=1).uncompared] == ["ordered"]
 
 
 def test_only_a_full_update_accepts_a_loss_and_notes_it():

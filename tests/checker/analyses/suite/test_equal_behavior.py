@@ -130,23 +130,24 @@ def test_a_renaming_does_not_clear_an_unrecorded_weakening():
     Path("m.py").write_text(MODEL.replace(*weakening))
     Path("quorate.lock").write_text(Path("quorate.lock").read_text() + "\n")
     git("commit", "-am", "Weaken")
-    assert "elected" in [loss.subject for loss in after(weakening, RENAME).lost_claims]
+    assert "elected" in [loss.subject for loss in after(weakening, RENAME).uncompared]
 
 
 def test_the_order_of_fields_is_part_of_a_property():
     result = after(("    term:", "    first:"), ("    offset:", "    term:"), ("    first:", "    offset:"))
-    assert {"advances was redefined", "limited is weaker"} <= set(map(str, result.lost_claims))
+    assert {"advances was redefined", "limited is weaker"} <= set(map(str, (*result.lost_claims, *result.uncompared)))
 
 
 def test_a_wider_range_and_a_new_class_name_hide_no_order():
     swap = [("    term:", "    first:"), ("    offset:", "    term:"), ("    first:", "    offset:")]
     result = after(*swap, ("Position", "Place"), ("Int(0, 3,", "Int(0, 4,"))
-    assert "limited" in [loss.subject for loss in result.lost_claims]
+    assert "limited" in [loss.subject for loss in result.uncompared]
 
 
 def test_a_renaming_does_not_clear_an_assertion_that_the_instance_omits():
     assertion = ("self.length += 1", "self.length += 1\n        if size > 2:\n            assert self.length < 3")
     Path("m.py").write_text(MODEL.replace(*assertion))
+    Path("quorate.lock").unlink()
     run_suite(update=True, workers=1).assert_verified()
     git("commit", "-am", "Assert")
     assert after(assertion, ("length < 3", "length < 9"), RENAME).lost_claims

@@ -64,8 +64,8 @@ def test_a_shallow_clone_is_named_with_its_remedy(edit, tmp_path, monkeypatch):
     git("clone", "--depth=2", tmp_path.as_uri(), "clone")
     monkeypatch.chdir("clone")
     for result in (run(), run(base="HEAD~")):
-        assert result.lacks_history
-        assert any("git fetch --unshallow" in note for note in result.notes)
+        assert not result
+        assert any("git fetch --unshallow" in edit.obstacle for edit in result.uncompared)
 
 
 def test_base_notices_losses_that_were_never_recorded():
@@ -127,16 +127,16 @@ def test_an_older_violation_is_not_blamed_on_the_edit():
 
 
 @pytest.mark.parametrize(
-    ("edit", "suite"),
+    ("edit", "suite", "hunts"),
     [
-        pytest.param(("self.n = 0", "self.n -= self.n"), SUITE, id="equivalent"),
-        pytest.param(("self.n < 5", "self.n < 1"), SUITE, id="exercised"),
-        pytest.param(HARMLESS, SUITE * 2 + 'engine = "prove"\nparameters = { top = "any" }\n', id="proved"),
+        pytest.param(("self.n = 0", "self.n -= self.n"), SUITE, True, id="equivalent"),
+        pytest.param(("self.n < 5", "self.n < 1"), SUITE, True, id="exercised"),
+        pytest.param(HARMLESS, SUITE * 2 + 'engine = "prove"\nparameters = { top = "any" }\n', False, id="proved"),
     ],
 )
-def test_other_edits_start_no_hunt(edit, suite):
+def test_every_edit_that_no_proof_covers_starts_a_hunt(edit, suite, hunts):
     commit(MODEL, suite, update=True)
     commit(MODEL.replace(*edit), suite)
     result = run()
     assert result.answer == "verified"
-    assert not any("hunt" in note for note in result.notes)
+    assert any("hunt" in note for note in result.notes) == hunts

@@ -116,6 +116,11 @@ def run(text, **options):
     return run_suite(workers=1, **options)
 
 
+def claims_in_doubt(result):
+    """Return the claims that need `--update`. Without git, most weakenings are only known to be edits."""
+    return [loss for loss in (*result.lost_claims, *result.uncompared) if loss.kind != "action"]
+
+
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize(("declaration", "holds", "code", "weak"), CHECKS.values(), ids=CHECKS)
 def test_a_weakening_is_lost_and_a_refactoring_is_not(declaration, holds, code, weak):
@@ -124,8 +129,8 @@ def test_a_weakening_is_lost_and_a_refactoring_is_not(declaration, holds, code, 
 
     weakened = source(declaration, holds, "\n".join([*code.splitlines()[:-1], weak]))
     result = run(weakened)
-    assert (result.exit_code, result.outcomes[0].differences) == (10, ())
-    assert result.lost_claims
+    assert (bool(result), result.outcomes[0].differences) == (False, ())
+    assert claims_in_doubt(result)
 
     extracted = "def audit(self, c, last):\n" + textwrap.indent(code, "    ")
     predicate = "def is_behind(self, known):\n    return self.version + 1 <= known"
@@ -183,16 +188,16 @@ def test_a_detector_that_only_an_assertion_reads_is_part_of_it():
         FLAG[0], "self.version < 3", "self.alarm = STALE", "@action\ndef audit(self):\n    assert not self.alarm"
     )
     run(text, update=True).assert_verified()
-    assert run(text.replace(STALE, "False")).exit_code == 10
+    assert claims_in_doubt(run(text.replace(STALE, "False")))
 
 
 @pytest.mark.slow
 def test_ordinary_state_is_a_detector_only_without_a_search():
     text = source(FLAG[0], "self.version < 3", "pass")
-    for engine, exit_code in (("", 0), ('engine = "simulate"\nwalks = 10', 10)):
+    for engine, is_detector in (("", False), ('engine = "simulate"\nwalks = 10', True)):
         Path("quorate.toml").write_text(SUITE + engine)
         run(text, update=True).assert_verified()
-        assert run(text.replace("version < 2", "version != 2")).exit_code == exit_code
+        assert bool(claims_in_doubt(run(text.replace("version < 2", "version != 2")))) == is_detector
 
 
 @pytest.mark.slow
@@ -207,7 +212,9 @@ def test_a_check_that_becomes_big_or_gets_other_options_keeps_its_record():
     run(text).assert_verified()
 
     Path("quorate.toml").write_text(both + "parameters = { Client = 3 }")
-    assert "is_fresh was redefined" in map(str, run(text.replace("not self.alarm", "self.version < 3")).lost_claims)
+    assert "is_fresh was redefined" in map(
+        str, claims_in_doubt(run(text.replace("not self.alarm", "self.version < 3")))
+    )
 
 
 @pytest.mark.slow
@@ -218,7 +225,7 @@ def test_a_baseline_of_version_5_still_reports_its_losses():
     [note] = run(text).assert_verified().notes
     assert "--update" in note
     for old, new in ((STALE, "False"), ("last >= 0", "True"), ('"weak"', '"strong"')):
-        assert run(text.replace(old, new)).lost_claims
+        assert claims_in_doubt(run(text.replace(old, new)))
     assert not run(text, update=True).updates[0].accepted
     assert not run(text).assert_verified().notes
 

@@ -182,7 +182,7 @@ def test_changed_behavior_shows_an_execution_of_each_version(run_suite, quorate,
     ],
     ids=["coverage", "pruned steps"],
 )
-def test_edit_that_changes_no_state_or_step_passes(run_suite, old, new):
+def test_edit_that_changes_no_state_or_step_is_no_change_of_behavior(run_suite, old, new):
     """Regression: a rewritten condition changed the coverage, which counted as a change of behavior."""
     Path("quorate.toml").write_text(SEARCH.replace('"2..4"', "3"))
     edit("require\n", "require, within\n")
@@ -191,8 +191,9 @@ def test_edit_that_changes_no_state_or_step_passes(run_suite, old, new):
     run_suite("--update")
     baseline = Path("quorate.lock").read_text()
     edit(old, new)
-    assert run_suite().code == Exit.HOLDS
-    run_suite("--update")
+    # Without git, only the counts can show a change.
+    assert "? Undecided" in run_suite().out
+    assert run_suite("--update").code == Exit.HOLDS
     assert Path("quorate.lock").read_text() != baseline
 
 

@@ -13,6 +13,8 @@ from quorate.analyses.suite.claim import Fingerprinted, LostClaim, StepCode
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings
 from quorate.data.errors import join_names
 
+NOT_RULED_OUT = "z3 found no step that evades a check, but cannot rule out a weaker one"
+
 
 class CodeComparison:
     """The renamed variables, and the renamed and changed actions, between two records of a `check`."""
@@ -72,7 +74,14 @@ class CodeComparison:
             yield self.renamed_actions.get(action, action) + slash + number
 
     def edit_of(self, action: str) -> ActionEdit:
-        return self.edits.actions.get(action, ActionEdit())
+        return self.edits.actions.get(action, ActionEdit(obstacle=self.edits.obstacle))
+
+    def obstacle_of(self, actions: Iterable[str]) -> str:
+        """Return the reason why it is unknown whether some edited actions detect less, or "" if one is known to."""
+        edits = list(map(self.edit_of, actions))
+        if any(edit.evades_check for edit in edits):
+            return ""
+        return next((edit.obstacle for edit in edits if edit.obstacle), NOT_RULED_OUT)
 
     def assertion_losses(self, old: Fingerprinted, assertions: Sequence[Fingerprinted]) -> list[LostClaim]:
         """Return nothing if an assertion still runs in each of its places, and no check around it has changed."""
@@ -97,7 +106,7 @@ class CodeComparison:
         if any(self._has_same_code(old, new) for new in successors):
             return losses or self._indirect_losses(old)
         if self.edits.actions.keys().isdisjoint(affected):
-            return [LostClaim(self.check, "redefined", old.name, "was redefined")]
+            return [LostClaim(self.check, "redefined", old.name, "was redefined", obstacle=self.edits.obstacle)]
         return [self._as_redefined(loss) for loss in losses] or self._indirect_losses(old)
 
     def _as_redefined(self, loss: LostClaim) -> LostClaim:
@@ -170,7 +179,9 @@ class CodeComparison:
         losses = []
         for function in dict.fromkeys(function for edit in edits.values() for function in edit.checks):
             change = f"may be weaker: the check in {function.name} was edited"
-            losses.append(LostClaim(self.check, "code changed", subject.name, change, function.diff))
+            callers = [action for action, edit in edits.items() if function in edit.checks]
+            obstacle = self.obstacle_of(callers) if function.has_same_checks else ""
+            losses.append(LostClaim(self.check, "code changed", subject.name, change, function.diff, obstacle))
             if subject.name.endswith(f" in {function.name}") or not function.detectors.isdisjoint(subject.variables):
                 self._direct.add(losses[-1])
             if not function.edited_detectors.isdisjoint(subject.variables):
@@ -179,7 +190,7 @@ class CodeComparison:
             functions = dict.fromkeys(function for action in doubtful for function in edits[action].others)
             diff = tuple(line for function in functions for line in function.diff)
             change = f"may be redefined: the code of {self._labels(doubtful)} changed"
-            losses.append(LostClaim(self.check, "code changed", subject.name, change, diff))
+            losses.append(LostClaim(self.check, "code changed", subject.name, change, diff, self.obstacle_of(doubtful)))
         return losses
 
 

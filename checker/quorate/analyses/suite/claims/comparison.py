@@ -31,6 +31,8 @@ from quorate.data.proof_scope import ParameterRange
 from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
 
+EDITED_ASSUMPTION = "a changed version of"
+
 
 def compare_with_record(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings = NO_FINDINGS) -> CheckOutcome:
     """Add the differences from a record to an outcome and, if it has the expected result, its lost claims."""
@@ -51,7 +53,21 @@ def compare_with_record(outcome: CheckOutcome, record: CheckRecord, edits: EditF
     # A departure is reported as such, and no update can accept it.
     departed = {departure.rule for departure in outcome.departures}
     lost = tuple(loss for loss in lost if rule_of(loss.subject) not in departed)
-    return replace(with_differing_actions(compared, edits, has_losses=bool(lost)), lost=lost)
+    compared = with_differing_actions(compared, edits, has_losses=bool(lost))
+    uncompared = [loss for loss in lost if loss.obstacle]
+    if not compared.differences:
+        uncompared += _uncompared_actions(outcome, record, edits)
+    return replace(compared, lost=tuple(loss for loss in lost if not loss.obstacle), uncompared=tuple(uncompared))
+
+
+def _uncompared_actions(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings) -> Iterator[LostClaim]:
+    # An expected violation vouches for no step.
+    if record.code is None or not outcome.check.expects_to_hold:
+        return
+    code = CodeComparison("", record, claims_record(outcome, record), edits)
+    for action in code.changed_actions if edits.obstacle else edits.uncompared_actions:
+        subject = f"the code of {outcome.code.label(action)}"
+        yield LostClaim(outcome.check.label, "action", subject, "was edited", obstacle=code.obstacle_of([action]))
 
 
 def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings = NO_FINDINGS) -> CheckOutcome:
@@ -69,7 +85,6 @@ def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindin
 
 def with_differing_actions(outcome: CheckOutcome, edits: EditFindings, *, has_losses: bool) -> CheckOutcome:
     """Add the changes that no count shows: of the steps of actions, or of the initial states."""
-    outcome = replace(outcome, uncompared_actions=tuple(map(outcome.code.label, edits.uncompared_actions)))
     if examples := [trace for trace in (edits.gained, edits.lost) if trace is not None]:
         last = dict.fromkeys(outcome.code.label(action) for trace in examples if (action := trace.steps[-1].action))
         difference = f"the steps of {join_names(list(last))} changed" if last else "the initial states changed"
@@ -201,9 +216,10 @@ def find_lost_claims(
             changed.append(old.subject.name)
     for name in changed:
         if any(new.subject.name == name for new in unmatched):
-            edit = edits.properties.get(name, PropertyEdit())
+            edit = edits.properties.get(name, PropertyEdit(obstacle=edits.obstacle))
             change = WEAKER if edit.witness else REDEFINED
-            losses.append(LostClaim(comparison.check, "redefined", name, change, (*edit.witness, *edit.diff)))
+            details = (*edit.witness, *edit.diff)
+            losses.append(LostClaim(comparison.check, "redefined", name, change, details, edit.obstacle))
         else:
             losses.append(LostClaim(comparison.check, "removed", name, "is no longer checked"))
     return tuple(dict.fromkeys(code.without_bystanders(losses)))
@@ -237,10 +253,12 @@ class _ClaimComparison:
         in_edited_steps = [bound for bound in bounds if self._is_in_edited_step(bound, old.scope)]
         for action in (bound.steps[0] for bound in in_edited_steps):
             change = f"may have a tighter bound: the code of {self.code.new.label(action)} changed"
-            yield LostClaim(self.check, "code changed", name, change, self.code.edit_of(action).diff)
+            edit = self.code.edit_of(action)
+            yield LostClaim(self.check, "code changed", name, change, edit.diff, edit.obstacle)
         others = [bound for bound in bounds if bound not in in_edited_steps and not self._is_repeated(bound, old.scope)]
         for assumption in self._added_assumptions(old.scope, replace(new.scope, bounds=tuple(others))):
-            yield LostClaim(self.check, "assumption", name, f"now assumes {assumption}")
+            obstacle = self.code.edits.obstacle if assumption.startswith(EDITED_ASSUMPTION) else ""
+            yield LostClaim(self.check, "assumption", name, f"now assumes {assumption}", obstacle=obstacle)
 
     def _may_be_tighter(self, bound: Fingerprinted, old: ClaimScope) -> bool:
         # z3 compares only some sizes, so it does not vouch for a bound with another text.
@@ -273,7 +291,7 @@ class _ClaimComparison:
         for assumption in (*new.fairness, *new.bounds):
             if not any(self.code.means_the_same(before, assumption) for before in recorded):
                 is_edited = any(before.name == assumption.name for before in recorded)
-                yield f"a changed version of {assumption.name}" if is_edited else assumption.name
+                yield f"{EDITED_ASSUMPTION} {assumption.name}" if is_edited else assumption.name
 
 
 def _is_self_contained(bound: str) -> bool:

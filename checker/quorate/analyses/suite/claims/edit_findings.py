@@ -17,6 +17,8 @@ class FunctionEdit:
     detectors: frozenset[str] = frozenset()
     edited_detectors: frozenset[str] = frozenset()
     """The detectors in the statements that differ."""
+    has_same_checks: bool = False
+    """True if only the protocol's own statements differ. They may still change what a check compares."""
 
 
 @dataclass(frozen=True)
@@ -33,6 +35,11 @@ class ActionEdit:
     """True if the action prunes no step that it took before."""
     may_depend_on_size: bool = False
     """True if the edit may evade a check or tighten a bound only at sizes that were not compared."""
+    is_reordering: bool = False
+    """True if the edited checks only swap independent statements, which is harmless at every size."""
+    evades_check: bool = False
+    obstacle: str = ""
+    """The reason why z3 did not decide how the steps have changed."""
 
     @property
     def diff(self) -> tuple[str, ...]:
@@ -46,11 +53,16 @@ class PropertyEdit:
     implies_old: bool = False
     witness: tuple[str, ...] = ()
     diff: tuple[str, ...] = ()
+    obstacle: str = ""
+    """The reason why z3 did not decide whether the old version is implied."""
 
 
 @dataclass(frozen=True)
 class EditFindings:
-    """The findings for a check, by new names. Whatever they omit is compared by its fingerprint alone."""
+    """The findings for a check, by new names. Whatever they omit is compared by its fingerprint alone.
+
+    An `obstacle` is the reason why there are none. Everything with another fingerprint is then uncompared.
+    """
 
     properties: Mapping[str, PropertyEdit] = field(default_factory=dict)
     actions: Mapping[str, ActionEdit] = field(default_factory=dict)
@@ -59,13 +71,13 @@ class EditFindings:
     differing_actions: tuple[str, ...] = ()
     """The actions that take other steps, although no count shows that."""
     uncompared_actions: tuple[str, ...] = ()
-    """The changed actions that neither z3 nor a search has compared."""
+    """The changed actions that z3 has not compared."""
     gained: Trace | None = None
     """A run of a reduced search's model that only the new version allows."""
     lost: Trace | None = None
     is_renaming: bool = False
     """True if the model and its claims are equal to the recorded ones, apart from names."""
-    has_old_version: bool = field(default=False, compare=False)
+    obstacle: str = ""
 
 
-NO_FINDINGS = EditFindings()
+NO_FINDINGS = EditFindings(obstacle="the comparison did not finish")

@@ -16,11 +16,16 @@ class LossEntry:
     details: tuple[str, ...] = ()
 
 
-def group_losses(losses: Sequence[LostClaim], *, with_checks: bool = True) -> list[LossEntry]:
+def group_losses(
+    losses: Sequence[LostClaim], *, with_checks: bool = True, with_obstacles: bool = True
+) -> list[LossEntry]:
     """Return an entry for each change of scope or of code, with all the claims that it affects."""
     # A state that one check has found shows the weakening for the other checks too.
     weaker = {loss.subject for loss in losses if loss.change == WEAKER}
-    losses = [replace(loss, change=WEAKER, details=()) if _is_undecided(loss, weaker) else loss for loss in losses]
+    losses = [
+        replace(loss, change=WEAKER, details=(), obstacle="") if _is_undecided(loss, weaker) else loss
+        for loss in losses
+    ]
     details: dict[tuple[str, str], tuple[str, ...]] = {}
     for loss in losses:
         # Each check finds a state of its own size. The shortest one is the easiest to read.
@@ -29,8 +34,8 @@ def group_losses(losses: Sequence[LostClaim], *, with_checks: bool = True) -> li
     groups: dict[object, list[LostClaim]] = {}
     for loss in losses:
         shown = details[loss.subject, loss.change]
-        is_shared = bool(shown) or loss.kind in ("narrower", "assumption", "code changed")
-        groups.setdefault(("" if is_shared else loss.subject, loss.change, shown), []).append(loss)
+        is_shared = bool(shown) or loss.kind in ("narrower", "assumption", "code changed", "action")
+        groups.setdefault(("" if is_shared else loss.subject, loss.change, loss.obstacle, shown), []).append(loss)
     entries: list[LossEntry] = []
     for first, *rest in groups.values():
         others = len({loss.subject for loss in rest} - {first.subject})
@@ -38,6 +43,8 @@ def group_losses(losses: Sequence[LostClaim], *, with_checks: bool = True) -> li
         line = f"{first.subject} (and {others} more) {first.change}" if others else str(first)
         if with_checks and first.kind != "check removed":
             line += f', in "{first.check}"' if len(checks) == 1 else f", in {len(checks)} checks"
+        if with_obstacles and first.obstacle:
+            line += f" (not compared: {first.obstacle})"
         shown = details[first.subject, first.change]
         entries.append(LossEntry(line, () if any(entry.details == shown for entry in entries) else shown))
     return entries

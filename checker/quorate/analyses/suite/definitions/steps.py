@@ -41,6 +41,8 @@ class StepStatement:
 class StepSource(ModelSource):
     """The source of a model, with each function in a normal form."""
 
+    covers_whole_enums = False
+
     def __init__(self, model: Model) -> None:
         super().__init__(model)
         self._effects = PurityTest(self.calls)
@@ -66,7 +68,8 @@ class StepSource(ModelSource):
         if isinstance(code, CodeSlice):
             tree = copy.copy(tree)
             tree.body = list(code.statements)
-        return CanonicalSyntax(function, tree, self.variables, self.field_names, scope)
+        class_members = None if self.covers_whole_enums else self._members
+        return CanonicalSyntax(function, tree, self.variables, self.field_names, scope, class_members)
 
     def _find_statements(self, code: Any) -> list[StepStatement]:
         """Return the simple statements that some code may run."""

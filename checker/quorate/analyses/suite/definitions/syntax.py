@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import enum
 from collections import ChainMap
 from collections.abc import Collection, Iterable, Mapping
 from types import FunctionType
@@ -20,7 +21,8 @@ class CanonicalSyntax:
     """The `text` of a function or a slice of it, in which locals are numbered and other names are placeholders.
 
     `values` has the value of each global, and `variables` the name of each state variable, in order of occurrence.
-    `scope` replaces the globals of the function.
+    `scope` replaces the globals of the function. Given the `class_members` of the model, `Role.LEADER` stands for that
+    member alone, so that the other members of its enum do not matter.
     """
 
     def __init__(
@@ -30,6 +32,7 @@ class CanonicalSyntax:
         state: Collection[str],
         fields: Collection[str],
         scope: Mapping[str, Any] | None = None,
+        class_members: Mapping[str, Any] | None = None,
     ) -> None:
         self.values: list[Any] = [function.__defaults__, list((function.__kwdefaults__ or {}).values())]
         self.variables: list[str] = []
@@ -43,6 +46,7 @@ class CanonicalSyntax:
         """The callee and the name of each keyword argument."""
         self.parameters = [node.arg for node in ast.walk(tree.args) if isinstance(node, ast.arg)]
         self._state = state
+        self._class_members = class_members
         self._fields = fields
         self._globals = ChainMap(closure_values(function), function.__globals__) if scope is None else scope
         self._callables = _callable_nodes(tree)
@@ -99,7 +103,26 @@ class CanonicalSyntax:
             return "@"
         return name
 
+    def _enum_member(self, node: ast.Attribute, binders: Mapping[str, ast.AST]) -> enum.Enum | None:
+        match node.value:
+            case _ if self._class_members is None:
+                return None
+            case ast.Name(name) if name not in binders:
+                owner = self._globals.get(name)
+            case ast.Attribute(ast.Name(model), name) if model in self.parameters:
+                owner = self._class_members.get(name)
+            case _:
+                return None
+        if not isinstance(owner, enum.EnumMeta):
+            return None
+        # A method of the enum may depend on any member.
+        has_methods = any(not name.startswith("_") for name in vars(owner).keys() - owner.__members__.keys())
+        return None if has_methods else owner.__members__.get(node.attr)
+
     def _dump_attribute(self, node: ast.Attribute, binders: Mapping[str, ast.AST]) -> str:
+        if (member := self._enum_member(node, binders)) is not None:
+            self.values.append(member)
+            return "@"
         owner = self._dump(node.value, binders)
         owner_name = node.value.id if isinstance(node.value, ast.Name) else None
         self.attributes[node.attr] = None

@@ -27,3 +27,5 @@ class ReleasedSource(ModelSource):
 
 class Version7Source(ReleasedSource, StepSource):
     """The source of a model, as Quorate 1.3.0 to 1.6.0 fingerprinted it."""
+
+    covers_whole_enums = True

@@ -45,12 +45,14 @@ class StepComparison:
     keeps_bounds: bool = False
     keeps_detectors: bool = False
     """True if the action is equivalent, and that cannot hide a weaker update of a detector."""
+    obstacle: str = ""
 
     def combined(self, other: StepComparison) -> StepComparison:
         return StepComparison(
             max(self.relation, other.relation),
             self.keeps_bounds and other.keeps_bounds,
             self.keeps_detectors and other.keeps_detectors,
+            self.obstacle or other.obstacle,
         )
 
 

@@ -14,14 +14,18 @@ from quorate.analyses.suite.edits.detector_variables import true_detectors
 from quorate.analyses.suite.edits.function_edits import EditedFunction, SourcePair, with_helpers_attached
 from quorate.analyses.suite.edits.functions import FunctionRoles, FunctionSource, ModelFunction
 from quorate.analyses.suite.edits.shared_state import InstancePair, OtherTypesError
+from quorate.analyses.suite.edits.statement_order import swaps_independent_statements
 from quorate.compiler.compile import compile_actions
 from quorate.compiler.ir_digest import StableDigester
-from quorate.data.errors import LoadError
+from quorate.data.errors import LoadError, ParameterError, QuorateError
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.language.model import Model
 from quorate.smt.values import CannotEncode
 
-UNDECIDED = StepComparison(StepRelation.UNDECIDED)
+MIN_PROOF_SIZE = 3
+MAX_PROOF_SIZE = 10
+"""The range of the values at which the actions of a proof for any size are compared."""
+OUT_OF_TIME = "the comparison ran out of time"
 EQUIVALENT = StepComparison(StepRelation.EQUIVALENT, keeps_bounds=True, keeps_detectors=True)
 
 
@@ -45,6 +49,7 @@ class CheckedInstance:
 class ChangedActions:
     """The changed actions of a class that has the checked `instances`, the smallest first.
 
+    `proof_instances` returns the instance of each proof for any size, with its free parameters raised to a value.
     `subjects` are those of the recorded claims. Without `at_every_size`, the counts of the searches are left to show
     a difference that only some sizes have.
     """
@@ -53,13 +58,13 @@ class ChangedActions:
         self,
         code: CodeComparison,
         instances: Sequence[CheckedInstance],
+        proof_instances: Callable[[int], Sequence[CheckedInstance]],
         subjects: set[Fingerprinted],
         deadline: Deadline,
         *,
         at_every_size: bool,
     ) -> None:
         self.code = code
-        self.instances = instances
         self.deadline = deadline
         self.pair = instances[0].load()
         old, new = self.pair.old, self.pair.new
@@ -88,9 +93,26 @@ class ChangedActions:
         self.edited = {old: self.sources.edited_functions(before[old], after[new]) for old, new in names.items()}
         self.suspects: list[Mapping[str, object]] = []
         """The parameter values at which some action is not known to be equivalent."""
-        self.comparisons = self._compare(names, instances if at_every_size else self._instances_for(self.edited))
+        self.general = proof_instances(self._size_above_constants())
+        self.instances = [*instances, *self.general]
+        chosen = instances if at_every_size else self._instances_for(instances)
+        self.comparisons = self._compare(names, [*chosen, *self.general])
         self.renamed = {old: new for old, new in candidates.items() if self._has(old, StepRelation.EQUIVALENT)}
         self.kept = {old: new for old, new in names.items() if old == new or old in self.renamed}
+
+    def _size_above_constants(self) -> int:
+        """Return a size at which a count can exceed each constant of the edited code, without the acting node."""
+        numbers = (number for functions in self.edited.values() for item in functions for number in item.numbers)
+        return max([MIN_PROOF_SIZE, *(number + 2 for number in numbers if number + 2 <= MAX_PROOF_SIZE)])
+
+    def _obstacle(self, action: str) -> str:
+        """Return the reason why it is unknown whether an action takes the same steps, or ""."""
+        if self._has(action, StepRelation.UNDECIDED, StepRelation.OTHER_TYPES):
+            return self.comparisons[action].obstacle
+        largest = max((number for item in self.edited[action] for number in item.new_numbers), default=0)
+        if self.general and largest + 2 > MAX_PROOF_SIZE and self._has(action, StepRelation.EQUIVALENT):
+            return f"a proof covers every size, but z3 compared only sizes below the new constant {largest}"
+        return ""
 
     def _has(self, action: str, *relations: StepRelation) -> bool:
         return self.comparisons[action].relation in relations
@@ -101,7 +123,7 @@ class ChangedActions:
 
     @property
     def undecided(self) -> tuple[str, ...]:
-        return tuple(name for name in self.kept if self._has(name, StepRelation.UNDECIDED, StepRelation.OTHER_TYPES))
+        return tuple(new for old, new in self.kept.items() if self._obstacle(old))
 
     @property
     def unmatched(self) -> tuple[str, ...]:
@@ -118,7 +140,9 @@ class ChangedActions:
         for old, new in self.kept.items():
             comparison = self.comparisons[old]
             edit = self._describe(old, self.edited[old], comparison, is_known_to_differ=is_known_to_differ)
-            if edit.checks and comparison.keeps_detectors and not self.old_roles.has_assertion(self.old_bodies[old]):
+            if edit.is_reordering:
+                edit = replace(edit, keeps_checks=True)
+            elif edit.checks and comparison.keeps_detectors and not self.old_roles.has_assertion(self.old_bodies[old]):
                 everywhere = self._compare({old: new}, self.instances)[old]
                 edit = replace(edit, keeps_checks=everywhere.keeps_detectors)
             actions[new] = edit
@@ -138,28 +162,36 @@ class ChangedActions:
         checks = with_helpers_attached([item for item in edited if self.checks.intersection(item.versions)])
         has_threshold = any(number > 1 for item in edited for number in item.new_numbers)
         return ActionEdit(
-            checks=tuple(item.as_finding(self.detectors) for item in checks),
+            checks=tuple(item.as_finding(self.detectors, self.checks) for item in checks),
             others=tuple(item.as_finding(self.detectors) for item in edited if self.checks.isdisjoint(item.versions)),
             # Without an edited function, the difference is in the declaration of the action.
             keeps_claims=keeps_claims and (bool(edited) or comparison.relation is StepRelation.EQUIVALENT),
             keeps_bounds=comparison.keeps_bounds,
             may_depend_on_size=has_threshold and self._runs_any(action, self.checks | self.bounds),
+            is_reordering=comparison.relation is StepRelation.EQUIVALENT and self._only_swap_statements(edited),
+            evades_check=comparison.relation is StepRelation.EVADES_CHECK,
+            obstacle=self._obstacle(action),
         )
 
-    def _instances_for(self, edited: Mapping[str, list[EditedFunction]]) -> list[CheckedInstance]:
+    def _only_swap_statements(self, edited: Sequence[EditedFunction]) -> bool:
+        pairs = [item.versions for item in edited if len(item.old) == len(item.new) == 1]
+        is_paired = 0 < len(pairs) == len(edited)
+        return is_paired and all(swaps_independent_statements(self.sources.old, old, new) for old, new in pairs)
+
+    def _instances_for(self, instances: Sequence[CheckedInstance]) -> list[CheckedInstance]:
         """Return few instances that together have every feature, and each value of the switches that matter.
 
         An edit may evade a check only at some sizes, so an action with a check also needs the largest of each.
         """
-        read = {name for functions in edited.values() for function in functions for name in function.names}
+        read = {name for functions in self.edited.values() for function in functions for name in function.names}
         largest: dict[str, int] = {}
-        if protected := [action for action in edited if self._runs_any(action, self.checks | self.bounds)]:
+        if protected := [action for action in self.edited if self._runs_any(action, self.checks | self.bounds)]:
             functions = (item for name in protected for item in self.sources.old.reachable(self.old_bodies[name]))
             read.update(*(function.names for function in functions))
-            for name, value in (pair for instance in self.instances for pair in instance.values.items()):
+            for name, value in (pair for instance in instances for pair in instance.values.items()):
                 if type(value) is int:
                     largest[name] = max(value, largest.get(name, value))
-        settings = [(instance, instance.settings(read, largest)) for instance in self.instances]
+        settings = [(instance, instance.settings(read, largest)) for instance in instances]
         wanted = set().union(*(covered for _, covered in settings))
         chosen: list[CheckedInstance] = []
         while wanted or not chosen:
@@ -190,8 +222,8 @@ class ChangedActions:
             self.deadline.check()
             pair = instance.load()
             systems = compile_actions(pair.old, names.keys()), compile_actions(pair.new, list(names.values()))
-        except (LoadError, DeadlineExceeded):
-            yield from ((name, UNDECIDED) for name in names)
+        except (LoadError, ParameterError, DeadlineExceeded) as error:
+            yield from ((name, _undecided(error)) for name in names)
             return
         old_digests = StableDigester(systems[0], pair.old._meta.variables)
         new_digests = StableDigester(systems[1], pair.new._meta.variables)
@@ -200,16 +232,25 @@ class ChangedActions:
             before = [replace(part, name=new) for part in systems[0].actions if part.name == old]
             after = [part for part in systems[1].actions if part.name == new]
             if len(before) != len(after):
-                yield old, StepComparison(StepRelation.OTHER_TYPES)
+                yield old, _undecided(OtherTypesError("it receives from other networks"))
                 continue
             for parts in zip(before, after, strict=True):
                 if old_digests.digest(parts[0]) != new_digests.digest(parts[1]):
                     try:
                         yield old, compare_action(pair, systems, parts, self.detectors, self.deadline)
-                    except OtherTypesError:
-                        yield old, StepComparison(StepRelation.OTHER_TYPES)
-                    except (CannotEncode, DeadlineExceeded):
-                        yield old, UNDECIDED
+                    except (CannotEncode, DeadlineExceeded) as error:
+                        yield old, _undecided(error)
+
+
+def _undecided(error: Exception) -> StepComparison:
+    relation = StepRelation.OTHER_TYPES if isinstance(error, OtherTypesError) else StepRelation.UNDECIDED
+    return StepComparison(relation, obstacle=describe_obstacle(error))
+
+
+def describe_obstacle(error: Exception) -> str:
+    if isinstance(error, DeadlineExceeded):
+        return OUT_OF_TIME
+    return error.message if isinstance(error, QuorateError) else str(error)
 
 
 def _action_bodies(model: Model) -> dict[str, object]:

@@ -2,7 +2,7 @@
 
 Actions are compared in a few checks that together switch on every feature. If an action runs a check
 or has a bound, they include the largest value of each parameter. A proof for any size adds an instance
-at `PROOF_SIZE`, and loses its claim if the edit has a new integer above 1.
+whose sizes exceed the constants of the edited code.
 
 A reduced search has no counts, so its actions are compared in every check, and also by walks.
 """
@@ -21,7 +21,7 @@ from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
 from quorate.analyses.suite.claim import EvidenceKind, SuiteClaim
 from quorate.analyses.suite.claims.code_comparison import CodeComparison
-from quorate.analyses.suite.claims.comparison import claims_record, compare_counts, compare_with_record
+from quorate.analyses.suite.claims.comparison import claims_record, compare_counts
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.claims.setting import describe_setting, narrower_setting
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
@@ -29,9 +29,9 @@ from quorate.analyses.suite.definitions.versions import step_source
 from quorate.analyses.suite.model_facts import describe_model
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
-from quorate.data.errors import LoadError, ParameterError, UsageError
+from quorate.data.errors import LoadError, ParameterError, QuorateError, UsageError
 from quorate.data.proof_scope import ParameterRange
-from quorate.host.bug_log import SuppressQuorateError
+from quorate.host.bug_log import SuppressQuorateError, log_if_bug
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.host.optional_step import OptionalStep
 from quorate.language.inspection.scope_limits import fixed_limits
@@ -43,10 +43,9 @@ if TYPE_CHECKING:
     from quorate.analyses.suite.edits.shared_state import InstancePair
 
 EXAMINATION_SECONDS = 120.0
-"""The CPU time for all z3 comparisons of a run. After it, the fingerprints alone decide."""
+"""The CPU time for all z3 comparisons of a run. After it, the edits remain uncompared."""
 MAX_WALKED_CHECKS = 3
-PROOF_SIZE = 3
-"""The value of a proof's free parameters at which actions are compared: beyond thresholds such as `len(log) > 1`."""
+SOME_SIZES = "z3 compared only some of the sizes that a proof covers"
 
 
 @dataclass(frozen=True, eq=False)
@@ -105,7 +104,7 @@ class _RecordedCheck:
         if self.free:
             return False
         # The walks that compare a reduced search would take a new name for another value.
-        if not self.is_reduced and compare_with_record(self.outcome, self.record).is_as_expected:
+        if not self.is_reduced and self.outcome.is_as_expected:
             return False
         has_other_options = (self.record.counts is None) != (self.outcome.counts is None)
         if has_other_options or _has_other_steps(self):
@@ -142,9 +141,12 @@ class EditExaminer:
         for group in by_class.values():
             has_other_code = any(item.redefined or _has_relevant_actions(item) for item in group.values())
             if has_other_code or self._has_edited_files(next(iter(group.values())).outcome.check):
-                with OptionalStep("the edits were not compared with the recorded version", self.notes.append):
+                errors: list[str] = []
+                with OptionalStep("the comparison failed", errors.append):
                     examined = _ClassExaminer(list(group.values()), self.versions, deadline).examine()
                     findings |= zip(group, examined, strict=True)
+                findings |= {number: EditFindings(obstacle=error) for number in group for error in errors}
+                self.notes += [] if has_other_code else errors
         return [findings.get(number, NO_FINDINGS) for number in range(len(checks))]
 
     def _has_edited_files(self, check: SuiteCheck) -> bool:
@@ -180,18 +182,27 @@ class _ClassExaminer:
         self.checks = checks
         self.deadline = deadline
         self.ordered = sorted(checks, key=lambda item: item.size)
-        self.previous = next(filter(self._has_recorded_actions, versions), None)
+        obstacles = {previous: self._find_obstacle(previous) for previous in versions}
+        self.previous = next((previous for previous in versions if not obstacles[previous]), None)
+        self.obstacle = obstacles[versions[0]]
         self.instances = cache(self._load)
         self.has_compared_starts = True
 
-    def _has_recorded_actions(self, previous: PreviousVersions) -> bool:
-        """Return True if a version has the code that the baseline records. They may have been committed apart."""
+    def _find_obstacle(self, previous: PreviousVersions) -> str:
+        """Return the reason why a version lacks the code that the baseline records, or "" if it has that code."""
         item = self.ordered[0]
-        with SuppressQuorateError():
-            if previous.is_users_model(item.outcome.check):
-                old = previous.of(item.outcome.check).load()
-                return step_source(old, item.record.fingerprint_version).step_code().actions == item.code.old.actions
-        return False
+        check = item.outcome.check
+        try:
+            previous.revision(check.origin.suite)
+            if not previous.is_users_model(check):
+                return f"{check.model} is not in the suite's repository"
+            old = previous.of(check).load()
+        except QuorateError as error:
+            log_if_bug(error)
+            return error.message
+        if step_source(old, item.record.fingerprint_version).step_code().actions != item.code.old.actions:
+            return previous.explain_other_code(check)
+        return ""
 
     def _load_old(self, check: SuiteCheck) -> Model:
         assert self.previous is not None
@@ -211,35 +222,34 @@ class _ClassExaminer:
 
     def examine(self) -> list[EditFindings]:
         if self.previous is None:
-            return [EditFindings(uncompared_actions=self._uncompared(item)) for item in self.checks]
+            return [EditFindings(obstacle=self.obstacle)] * len(self.checks)
         renamed = list(filter(self._is_renaming, self.checks))
         others = [item for item in self.ordered if item not in renamed]
         changed = None
+        failure = ""
         if any(map(_has_relevant_actions, others)):
-            with suppress(LoadError, UsageError):
+            try:
                 changed = self._compare_actions()
+            except (LoadError, UsageError) as error:
+                failure = error.message
         walked = self._walk([item for item in others if item.is_reduced], changed)
-        actions = NO_FINDINGS if changed is None else self._describe_actions(changed, has_example=bool(walked))
+        actions = EditFindings() if changed is None else self._describe_actions(changed, has_example=bool(walked))
         return [
-            EditFindings(is_renaming=True, has_old_version=True)
+            EditFindings(is_renaming=True)
             if item in renamed
             else replace(
-                walked.get(item, NO_FINDINGS),
-                has_old_version=True,
+                walked.get(item, EditFindings()),
+                obstacle=failure,
                 actions=_for_any_size(actions.actions) if item.free else actions.actions,
                 renamed_actions=actions.renamed_actions,
                 properties=dict(
                     self._examine_property(item, claim) for claim in (*item.redefined, *self._recompiled(item))
                 ),
                 differing_actions=actions.differing_actions if item is others[0] else (),
-                uncompared_actions=self._uncompared(item) if changed is None else actions.uncompared_actions,
+                uncompared_actions=actions.uncompared_actions,
             )
             for item in self.checks
         ]
-
-    def _uncompared(self, item: _RecordedCheck) -> tuple[str, ...]:
-        """Return the changed actions of a search that has nothing else to compare them by."""
-        return item.code.changed_actions if item.is_reduced and not _has_other_steps(item) else ()
 
     def _walk(
         self, searches: Sequence[_RecordedCheck], changed: ChangedActions | None
@@ -313,8 +323,13 @@ class _ClassExaminer:
             with suppress(LoadError, UsageError):
                 pair = self.instances(item)
                 old, new = (_find_property(model, claim.subject.name) for model in (pair.old, pair.new))
-                if old is not None and new is not None and compiles_differently(pair, old, new):
+                # Between an update and its commit, git has an older property than the baseline.
+                if old and new and compiles_differently(pair, old, new) and self._has_recorded(item, claim):
                     yield claim
+
+    def _has_recorded(self, item: _RecordedCheck, claim: SuiteClaim) -> bool:
+        source = step_source(self._load_old(item.outcome.check), item.record.fingerprint_version)
+        return property_fingerprints(source, [claim.subject.name])[claim.subject.name] == claim.subject
 
     def _compare_actions(self) -> ChangedActions:
         # Imported lazily, because they need z3.
@@ -324,73 +339,81 @@ class _ClassExaminer:
         for item in self.ordered:
             assert item.outcome.model is not None
             instances.append(CheckedInstance(item.outcome.model.values, partial(self.instances, item)))
-        for item in self.ordered:
-            if item.free:
+
+        def proof_instances(size: int) -> list[CheckedInstance]:
+            raised = []
+            for item in (item for item in self.ordered if item.free):
                 values = self.instances(item).new._meta.parameter_values
-                sizes = tuple(sorted(_proof_sizes(item.free, values)))
-                instances.append(CheckedInstance({**values, **dict(sizes)}, partial(self.instances, item, sizes)))
+                sizes = tuple(sorted(_raised_sizes(item.free, values, size)))
+                raised.append(CheckedInstance({**values, **dict(sizes)}, partial(self.instances, item, sizes)))
+            return raised
+
         subjects = {claim.subject for item in self.checks for claim in item.record.claims or ()}
         is_reduced = any(item.is_reduced for item in self.checks)
-        return ChangedActions(self.ordered[0].code, instances, subjects, self.deadline, at_every_size=is_reduced)
+        return ChangedActions(
+            self.ordered[0].code, instances, proof_instances, subjects, self.deadline, at_every_size=is_reduced
+        )
 
     def _describe_actions(self, changed: ChangedActions, *, has_example: bool) -> EditFindings:
         is_reduced = any(item.is_reduced for item in self.checks)
         is_shown = has_example or any(map(_has_other_steps, self.checks))
-        differing = () if is_shown else changed.differing
-        unconfirmed: tuple[str, ...] = ()
-        if is_reduced and not any(item.is_counted for item in self.checks):
-            # z3 may have found a difference only in unreachable states, and no run shows one.
-            differing, unconfirmed = (), differing
+        differing = () if is_shown else (*changed.differing, *changed.unmatched)
         actions = changed.describe_edits(is_known_to_differ=is_shown or (is_reduced and bool(differing)))
         findings = EditFindings(actions=actions, renamed_actions=changed.renamed, differing_actions=differing)
-        if self.ordered[0].outcome.counts is None:
-            # Only a search can report a change of behavior.
-            actions |= {name: replace(actions[name], keeps_claims=False) for name in differing}
-            return replace(findings, differing_actions=(), uncompared_actions=changed.undecided)
-        if is_reduced and not is_shown and not differing:
-            steps = {*changed.old_bodies, *changed.new_bodies}
-            starts = [] if self.has_compared_starts else [n for n in changed.code.changed_actions if n not in steps]
-            return replace(findings, uncompared_actions=(*unconfirmed, *changed.undecided, *changed.unmatched, *starts))
-        return findings
+        if is_shown or differing:
+            return findings
+        # Counts compare the initial states, and so do the walks of a reduced search.
+        has_starts = any(item.is_counted for item in self.checks) or (is_reduced and self.has_compared_starts)
+        steps = {*changed.old_bodies, *changed.new_bodies}
+        starts = [] if has_starts else [name for name in changed.code.changed_actions if name not in steps]
+        actions |= dict.fromkeys(starts, ActionEdit(obstacle="no search of the suite compares the initial states"))
+        return replace(findings, uncompared_actions=(*changed.undecided, *starts))
 
     def _examine_property(self, item: _RecordedCheck, claim: SuiteClaim) -> tuple[str, PropertyEdit]:
+        from quorate.analyses.suite.edits.changed_actions import describe_obstacle
         from quorate.analyses.suite.edits.function_edits import SourcePair
         from quorate.analyses.suite.edits.functions import FunctionSource
         from quorate.analyses.suite.edits.property_implication import compare_property
         from quorate.smt.values import CannotEncode
 
+        assert self.previous is not None
         name = claim.subject.name
-        edit = PropertyEdit()
-        with suppress(LoadError, UsageError, CannotEncode, DeadlineExceeded):
-            source = step_source(self._load_old(item.outcome.check), item.record.fingerprint_version)
-            recorded = property_fingerprints(source, [name])[name]
+        diff: tuple[str, ...] = ()
+        try:
             pair = self.instances(item)
             old, new = (_find_property(model, name) for model in (pair.old, pair.new))
-            if recorded == claim.subject and old is not None and new is not None:
-                sources = SourcePair(FunctionSource(pair.old), FunctionSource(pair.new), pair.renamed)
-                edited = sources.edited_functions(old, new)
-                edit = PropertyEdit(diff=tuple(line for function in edited for line in function.diff))
-                free = [parameter.name for parameter in claim.scope.free]
-                is_violated = claim.evidence is EvidenceKind.VIOLATED
-                compared = compare_property(pair, old, new, free, self.deadline, is_violated=is_violated)
-                edit = replace(compared, diff=edit.diff)
-        return name, edit
+            if not self._has_recorded(item, claim) or old is None or new is None:
+                return name, PropertyEdit(obstacle=self.previous.explain_other_code(item.outcome.check))
+            sources = SourcePair(FunctionSource(pair.old), FunctionSource(pair.new), pair.renamed)
+            diff = tuple(line for function in sources.edited_functions(old, new) for line in function.diff)
+            free = [parameter.name for parameter in claim.scope.free]
+            is_violated = claim.evidence is EvidenceKind.VIOLATED
+            edit = compare_property(pair, old, new, free, self.deadline, is_violated=is_violated)
+        except (LoadError, UsageError, CannotEncode, DeadlineExceeded) as error:
+            edit = PropertyEdit(obstacle=describe_obstacle(error))
+        return name, replace(edit, diff=diff)
 
 
-def _proof_sizes(free: Collection[ParameterRange], defaults: Mapping[str, object]) -> Iterator[tuple[str, int]]:
+def _raised_sizes(
+    free: Collection[ParameterRange], defaults: Mapping[str, object], size: int
+) -> Iterator[tuple[str, int]]:
     for parameter in free:
         default = defaults.get(parameter.name)
-        if isinstance(default, int) and default < PROOF_SIZE and PROOF_SIZE in parameter:
-            yield parameter.name, PROOF_SIZE
+        value = size if parameter.maximum is None else min(size, parameter.maximum)
+        if isinstance(default, int) and default < value:
+            yield parameter.name, value
 
 
 def _for_any_size(actions: Mapping[str, ActionEdit]) -> dict[str, ActionEdit]:
     """Withdraw what the comparison at some sizes does not show for all."""
-    actions = {name: replace(edit, keeps_checks=False) for name, edit in actions.items()}
-    return {
-        name: replace(edit, keeps_claims=False, keeps_bounds=False) if edit.may_depend_on_size else edit
-        for name, edit in actions.items()
-    }
+    general = {}
+    for name, edit in actions.items():
+        general[name] = replace(edit, keeps_checks=edit.is_reordering)
+        if edit.may_depend_on_size:
+            # A bound that is tighter at a compared size is known to be.
+            obstacle = edit.obstacle or (SOME_SIZES if edit.keeps_bounds else "")
+            general[name] = replace(general[name], keeps_claims=False, keeps_bounds=False, obstacle=obstacle)
+    return general
 
 
 def _has_other_steps(item: _RecordedCheck) -> bool:

@@ -5,13 +5,13 @@ from __future__ import annotations
 import ast
 import difflib
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, TypeGuard
 
 from quorate.analyses.suite.claims.edit_findings import FunctionEdit
-from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction, names_in
+from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction, has_assertion, names_in
 
 CONTEXT_LINES = 2
 HEADER_LINES = 3
@@ -27,6 +27,8 @@ class EditedFunction:
     diff: tuple[str, ...]
     new_numbers: frozenset[int] = frozenset()
     """The integers that only the new version has, in its code or in a constant that it reads."""
+    numbers: frozenset[int] = frozenset()
+    """The integers of both versions."""
 
     @property
     def versions(self) -> tuple[ModelFunction, ...]:
@@ -36,12 +38,16 @@ class EditedFunction:
     def names(self) -> set[str]:
         return {name for function in self.versions for name in function.names}
 
-    def as_finding(self, detectors: Mapping[str, str]) -> FunctionEdit:
-        """`detectors` maps the old name of each detector to its new one."""
+    def as_finding(self, detectors: Mapping[str, str], checks: Collection[ModelFunction] = ()) -> FunctionEdit:
+        """`detectors` maps the old name of each detector to its new one, and `checks` are those of both versions."""
         names = self.names
         mentioned = frozenset(old for old, new in detectors.items() if old in names or new in names)
         edited = mentioned & self._names_in_edited_statements()
-        return FunctionEdit(self.versions[0].code.__name__, self.diff, mentioned, edited)
+        markers = {*detectors, *detectors.values(), *(function.code.__name__ for function in checks)}
+        before, after = (_check_statements(version, markers) for version in (self.old, self.new))
+        # A function without such statements only computes a value for a check, so all of it is a part of that check.
+        has_same_checks = bool(before) and before == after
+        return FunctionEdit(self.versions[0].code.__name__, self.diff, mentioned, edited, has_same_checks)
 
     def _names_in_edited_statements(self) -> set[str]:
         kept = {ast.dump(node) for function in self.new for node in function.tree.body}
@@ -82,9 +88,14 @@ class SourcePair:
         old_texts = [*self.old.definitions(names, reachable[0]), *(function.text for function in old)]
         new_texts = [*self.new.definitions(names, reachable[1]), *(function.text for function in new)]
         diff = _diff((new or old)[0], old_texts, new_texts)
-        return EditedFunction(
-            tuple(old), tuple(new), diff, frozenset(_numbers(self.new, new) - _numbers(self.old, old))
-        )
+        before, after = _numbers(self.old, old), _numbers(self.new, new)
+        return EditedFunction(tuple(old), tuple(new), diff, frozenset(after - before), frozenset(after | before))
+
+
+def _check_statements(functions: Sequence[ModelFunction], markers: set[str]) -> set[str]:
+    """Return the top-level statements that assert, or that mention one of the `markers`."""
+    statements = (node for function in functions for node in function.tree.body)
+    return {ast.dump(node) for node in statements if has_assertion(node) or markers & names_in([node])}
 
 
 def with_helpers_attached(edited: Sequence[EditedFunction]) -> list[EditedFunction]:

@@ -192,7 +192,11 @@ class FunctionRoles:
 
 
 def _asserts(function: ModelFunction) -> bool:
-    return any(isinstance(node, ast.Assert | ast.Raise) for node in ast.walk(function.tree))
+    return has_assertion(function.tree)
+
+
+def has_assertion(root: ast.AST) -> bool:
+    return any(isinstance(node, ast.Assert | ast.Raise) for node in ast.walk(root))
 
 
 def _returns_value(function: ModelFunction) -> bool:

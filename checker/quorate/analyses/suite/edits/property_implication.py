@@ -47,12 +47,16 @@ def compare_property(
     If the claim is that the property `is_violated`, the direction is reversed, because a stronger one claims less.
     Raises CannotEncode or LoadError if the comparison is impossible.
     """
+    if old.kind != new.kind and not (old.is_temporal and new.is_temporal):
+        return PropertyEdit()
     obligations = _obligations(old, new, is_negated=is_violated)
     for obligation in obligations:
         if (witness := _find_witness(pair, obligation, deadline)) is not None:
             # A temporal formula may imply another although one of its conditions does not.
             return PropertyEdit(witness=() if old.is_temporal or is_violated else witness)
-    return PropertyEdit(implies_old=not free or all(_holds_for_any_size(pair, item, free) for item in obligations))
+    if free and not all(_holds_for_any_size(pair, item, free) for item in obligations):
+        raise CannotEncode("z3 did not show for every size that it implies the recorded version")
+    return PropertyEdit(implies_old=True)
 
 
 def _obligations(old: Property, new: Property, *, is_negated: bool) -> list[_Obligation]:

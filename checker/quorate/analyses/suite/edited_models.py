@@ -1,0 +1,58 @@
+"""The models whose steps have been edited. Equivalence at the suite's sizes shows nothing about the others."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from quorate.analyses.suite.baseline.lock_file import CheckRecord
+from quorate.analyses.suite.checks import PropertyCheck
+from quorate.analyses.suite.claims.code_comparison import CodeComparison
+from quorate.analyses.suite.claims.comparison import claims_record
+from quorate.analyses.suite.outcome import CheckOutcome
+
+
+@dataclass(frozen=True)
+class ExaminedCheck:
+    """A check that has its expected result, and its `record`."""
+
+    outcome: CheckOutcome
+    record: CheckRecord
+    is_renaming: bool
+
+    @property
+    def changed_actions(self) -> list[str]:
+        code = CodeComparison("", self.record, claims_record(self.outcome, self.record))
+        return list(map(self.outcome.code.label, code.changed_actions))
+
+    @property
+    def has_other_counts(self) -> bool:
+        return bool(self.outcome.differences) and not self.outcome.changes.differing_actions
+
+
+@dataclass(frozen=True)
+class EditedModel:
+    """The changed `actions` of the model of a `search`, or else of another passing check. The edit `is_exercised` if it
+    has changed the counts or the runs of some search."""
+
+    search: CheckOutcome
+    actions: tuple[str, ...]
+    is_exercised: bool
+    is_renaming: bool
+
+
+def find_edited_models(checks: Sequence[ExaminedCheck]) -> Iterator[EditedModel]:
+    """Yield an edit for each check to start from: one for each setting of a model's faults and switches."""
+    passed = [item for item in checks if isinstance(item.outcome.check, PropertyCheck)]
+    passed = [item for item in passed if item.outcome.check.expects_to_hold]
+    starts: dict[object, CheckOutcome] = {}
+    for outcome in sorted((item.outcome for item in passed), key=lambda outcome: outcome.counts is None):
+        assert outcome.model is not None
+        switches = tuple(value for value in outcome.model.values.values() if type(value) is not int)
+        starts.setdefault((outcome.check.spec, str(outcome.check.faults), switches), outcome)
+    for search in starts.values():
+        related = [item for item in passed if item.outcome.check.spec == search.check.spec]
+        actions = dict.fromkeys(name for item in related for name in item.changed_actions)
+        is_exercised = any(item.has_other_counts for item in related)
+        if actions or is_exercised:
+            yield EditedModel(search, tuple(actions), is_exercised, all(item.is_renaming for item in related))
