@@ -8,6 +8,7 @@ Add a row to `CORRECTIONS` when a change to Quorate alters the states, the prope
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 
@@ -35,6 +36,8 @@ class Correction:
     affects: Callable[[Model], bool]
     forces_restart: bool
     """True if an older search must not resume. If False, it resumes unless its resume key differs."""
+    needs_revalidation: bool = False
+    """True if the resume key is unchanged, but an older search must have its states and steps checked again."""
 
 
 def _has_transactions(model: Model) -> bool:
@@ -112,6 +115,18 @@ def _has_merged_node_types(model: Model) -> bool:
     return not all(getattr(model._resolver.type(declared), "is_stored_unnamed", True) for declared in unnamed)
 
 
+def _has_constraint(model: Model) -> bool:
+    return bool(model._meta.constraints())
+
+
+def _locks_unordered_rows(model: Model) -> bool:
+    return model._has_database and any(action.name.endswith("_unordered") for action in model._meta.actions)
+
+
+def _has_sequence(model: Model) -> bool:
+    return model._has_database and any(re.fullmatch("_.+_used", name) for name in model._meta.variables)
+
+
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
@@ -121,6 +136,16 @@ CORRECTIONS = (
     Correction("fifo-duplicates", "1.3.0", "duplicates in FIFO networks", _duplicates_in_order, forces_restart=True),
     Correction("node-types", "1.3.0", "node types of equal size", _has_merged_node_types, forces_restart=True),
     Correction("party-steps", "1.6.0", "a party's steps in a crash", _has_party_steps_about_nodes, forces_restart=True),
+    Correction(
+        "dropped-steps",
+        "1.6.0",
+        "the checks of steps that @constraint drops",
+        _has_constraint,
+        forces_restart=False,
+        needs_revalidation=True,
+    ),
+    Correction("row-order", "1.6.0", "locking reads without order_by", _locks_unordered_rows, forces_restart=False),
+    Correction("row-ids", "1.6.0", "the ids that create() takes", _has_sequence, forces_restart=True),
 )
 
 
