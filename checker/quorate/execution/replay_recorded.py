@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -15,10 +16,11 @@ from quorate.execution.explanation.explain_step import Attempt, attempt_step
 from quorate.execution.native_run import Execution
 from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.execution.step_outcomes import StepCutOff, StepTaken, classify_step
+from quorate.language.collection_arguments import ConstantsDomain
 from quorate.language.model import Model
 from quorate.language.parsing.values import coerce_or_keep
 from quorate.language.state import State, value_to_data
-from quorate.language.types import loss_actions
+from quorate.language.types import ModelFault, NetworkType, Type, loss_actions
 
 MAX_RUNS = 1_000
 """The maximum number of executions tracked in parallel when a recorded step has several successors."""
@@ -126,6 +128,32 @@ def attempt_recorded_step(
                 for chosen, before in model._interpreter.choices(action, run.last_state):
                     if arguments_agree(arguments, chosen):
                         yield run, attempt_step(model, action, chosen, before)
+
+
+def find_missing_argument(model: Model, step: StepData) -> str | None:
+    """Return the name of a recorded argument whose value the action cannot take in any state, or None."""
+    network = model._meta.variables.get(loss_actions(model._meta.variables).get(step.action or "", ""))
+    if isinstance(network, NetworkType):
+        return next((name for name, data in step.arguments.items() if not _is_value(data, network.messages)), None)
+    for action in (action for action in model._meta.actions if action.name == step.action):
+        for name, kind in action.arg_types.items():
+            if name not in step.arguments:
+                continue
+            data, domain = step.arguments[name], action.contents.get(name)
+            if not _is_value(data, [kind]):
+                return name
+            if isinstance(domain, ConstantsDomain) and kind.from_data(data) not in domain.values({}, kind, {}):
+                return name
+    return None
+
+
+def _is_value(data: Data, kinds: Iterable[Type]) -> bool:
+    for kind in kinds:
+        with suppress(ModelFault, TypeError, ValueError, AttributeError):
+            # `from_data` also accepts other spellings, which no step of a replay matches.
+            if data_equal(data, kind.to_data(kind.from_data(data))):
+                return True
+    return False
 
 
 def can_reach(model: Model, start: State, goal: Callable[[State], bool], max_states: int) -> bool | None:

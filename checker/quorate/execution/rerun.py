@@ -29,6 +29,7 @@ from quorate.execution.replay_recorded import (
     attempt_recorded_step,
     can_reach,
     data_equal,
+    find_missing_argument,
     initial_executions,
 )
 from quorate.execution.rerun_outcome import Blocked, Divergence, Gone, Rerun, RerunOutcome, Still, Undecided
@@ -240,6 +241,8 @@ class _Rerunner:
                 reason, cut = reasons.DroppedByConstraint(constraint), True
             label = step_label(self.model, step.action)
             return Blocked(self.trace(run, "run", None), number, step.action, step.arguments, reason, span, cut, label)
+        if (argument := find_missing_argument(self.model, step)) is not None:
+            raise _UndecidedError(reasons.MissingArgumentValue(number, step_label(self.model, step.action), argument))
         receives = any(decl.name == step.action and decl.message is not None for decl in self.model._meta.actions)
         is_loss = step.action in loss_actions(self.model._meta.variables)
         reason = NoSuchMessage() if receives or is_loss else ArgumentsUnavailable()

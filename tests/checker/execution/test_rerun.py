@@ -204,11 +204,11 @@ def test_step_blocked_by_a_bound_or_constraint_is_marked_as_pruned():
     assert (dropped.number, dropped.cut, dropped.span) == (3, True, None)
 
 
-def test_argument_value_that_no_longer_exists_blocks_the_step():
+def test_argument_value_that_no_longer_exists_is_undecided():
     trace = violation(Lock())
     taken = [dataclasses.replace(step, arguments={"c": "c9"}) if step.arguments else step for step in trace.steps]
     again = rerun(Lock(), dataclasses.replace(trace, steps=tuple(taken)))
-    assert (type(again.outcome), again.outcome.number, again.outcome.span) == (Blocked, 1, None)
+    assert (type(again.outcome), again.exit_code) == (Undecided, Exit.INCONCLUSIVE)
 
 
 def test_outcome_holds_the_trace_from_the_edited_model():

@@ -156,6 +156,15 @@ class MissingFromModel:
 
 
 @dataclass(frozen=True)
+class MissingArgumentValue:
+    """A recorded value that an `argument` no longer has, for example because the value was renamed."""
+
+    step: int
+    action: str
+    argument: str
+
+
+@dataclass(frozen=True)
 class PropertyKindChanged:
     property: str
     now: str
@@ -211,6 +220,7 @@ class NotALasso(Fieldless):
 UndecidedReason: TypeAlias = (
     UnrelatedModel
     | MissingFromModel
+    | MissingArgumentValue
     | PropertyKindChanged
     | ModelCannotStart
     | InvalidStartState
@@ -229,6 +239,8 @@ def describe_undecided(reason: UndecidedReason) -> str:
             return "the trace belongs to a different model: the two have no variable in common"
         case MissingFromModel(model, category, name, hint):
             return f"{model} has no {category} {name}{f'; {hint}' if hint else ''}"
+        case MissingArgumentValue(step, action, argument):
+            return f"the argument {argument} of {action} can no longer have the value that step {step} recorded"
         case PropertyKindChanged(name, now, recorded):
             return f"the kind of {name} has changed from {recorded} to {now}"
         case ModelCannotStart(model):
