@@ -4,21 +4,15 @@ import json
 import subprocess
 import sys
 import tomllib
-from collections import Counter
 from pathlib import PurePosixPath
-from random import Random
 
 import pytest
 
 from quorate import check, prove
-from quorate.analyses.compatibility.raft_paper import with_released_loops
-from quorate.compiler.source import SourceCache
 from quorate.data.errors import Exit
 from quorate.execution.trace_files.load_trace import read_trace
-from quorate.language.types.sampling import sample_value
 from quorate_invariants.raft_paper_lemmas import LEMMAS as RELEASED_LEMMAS
 from quorate_models.raft_paper import RaftPaper, VotesForOutdatedLog
-from quorate_models.raft_paper.model import RaftPaper as Figure2
 from quorate_reports.commands.new.protocol_copy import protocol_files
 
 pytestmark = pytest.mark.slow
@@ -50,56 +44,6 @@ def test_a_copy_proves_every_size_by_default_and_keeps_its_big_searches():
         *("servers", "commands", "max_term", "max_log")
     }
     assert any(entry.get("size") == "big" for entry in checks)
-
-
-class ReleasedLoops(RaftPaper):
-    """The two loops as release 1.5.0 had them."""
-
-    def append_new_entries(self, m):
-        i = m.dst
-        for index, entry in enumerate(m.entries, start=m.prev_log_index + 1):
-            if index > len(self.log[i]) or self.term_at(i, index) != entry.term:
-                self.log[i][index - 1 :] = [entry]
-
-    def advance_commit_index(self, i):
-        for n in range(self.commit_index[i] + 1, len(self.log[i]) + 1):
-            replicas = {j for j in self.Server if j == i or self.match_index[i][j] >= n}
-            if len(replicas) >= self.majority and self.may_count_replicas(i, n):
-                self.commit_index[i] = n
-
-
-@pytest.mark.never_sampled
-def test_the_rewritten_loops_take_the_released_steps():
-    """The states are arbitrary, so their logs need not match."""
-    sizes = {"servers": 3, "commands": 2, "max_term": 2, "max_log": 3}
-    current, released = RaftPaper(**sizes), ReleasedLoops(**sizes)
-    random = Random(1)
-    changed = Counter()
-    for _ in range(150):
-        values = {
-            name: sample_value(kind, random) for name, kind in current._meta.variables.items() if name != "network"
-        }
-        if random.random() < 0.5:  # Otherwise few replies would reach a leader that can commit.
-            values["role"] = current._meta.variables["role"].check(dict.fromkeys(current.Server, current.Role.LEADER))
-            values["current_term"] = current._meta.variables["current_term"].check(dict.fromkeys(current.Server, 2))
-        kinds = [current.AppendEntries, current.AppendReply] * 8
-        values["network"] = current._meta.variables["network"].check({sample_value(kind, random) for kind in kinds})
-        state = current._interpreter.make_state(values)
-        for action, variable in ("on_append_entries", "log"), ("on_append_reply", "commit_index"):
-            steps = [step.state for step in current._interpreter.transitions(state, only=action)]
-            assert steps == [step.state for step in released._interpreter.transitions(state, only=action)]
-            changed[variable] += sum(after is not None and after[variable] != state[variable] for after in steps)
-    assert min(changed.values()) >= 10
-
-
-@pytest.mark.parametrize("helper", ["term_at", "may_commit"])
-def test_an_overridden_helper_ends_the_equivalence(helper):
-    overriding = type("Overriding", (RaftPaper,), {helper: lambda self, i, n: 0})
-    for method in Figure2.append_new_entries, Figure2.advance_commit_index:
-        tree = SourceCache().function(method).tree
-        assert with_released_loops(method, tree, RaftPaper) is not tree
-        is_affected = (helper == "term_at") == (method is Figure2.append_new_entries)
-        assert (with_released_loops(method, tree, overriding) is tree) == is_affected
 
 
 class CountsStaleReplies(RaftPaper):

@@ -18,7 +18,7 @@ import quorate
 from quorate.analyses.disk_search.checkpoint import CheckpointCodec
 from quorate.analyses.disk_search.resume_key import compute_resume_key
 from quorate.analyses.disk_search.search_directory import SearchDirectory
-from quorate.analyses.disk_search.stored_parameters import instance_to_resume
+from quorate.analyses.disk_search.stored_text import as_stored
 from quorate.codegen.coverage import plan_coverage
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import QuorateError
@@ -90,8 +90,8 @@ def model_class(search):
 
 
 def stored_model(folder):
-    """Return the model of a search with the stored parameters, whatever its defaults are now."""
-    return instance_to_resume(model_class(folder.name), folder, {})
+    """Return the model of a search with the stored parameters, and with the text of its release if that has changed."""
+    return as_stored(model_class(folder.name), folder)
 
 
 @pytest.fixture(scope="module")
@@ -99,8 +99,8 @@ def prepare():
     """A function that returns the key factory and the codec of a search. All releases share its results."""
 
     @functools.cache
-    def compile_search(search, parameters, names, deadlock):
-        model = model_class(search)(**dict(parameters))
+    def compile_search(cls, parameters, names, deadlock):
+        model = cls(**dict(parameters))
         chosen = tuple(prop for prop in model._meta.model_properties() if prop.name in names)
         chosen = with_lock_cycle_check(model, chosen, deadlock=deadlock)
         system = compile_model(model, chosen)
@@ -114,8 +114,9 @@ def prepare():
 def refusal(folder, prepare):
     """Open a search as `--resume` does, but without generating machine code. Return the error message, if any."""
     names, options = stored_request(folder)
-    parameters = tuple(stored_model(folder)._meta.parameter_values.items())
-    make_key, codec = prepare(folder.name, parameters, frozenset(names), options["deadlock"])
+    model = stored_model(folder)
+    parameters = tuple(model._meta.parameter_values.items())
+    make_key, codec = prepare(type(model), parameters, frozenset(names), options["deadlock"])
     try:
         with SearchDirectory(folder, make_key, codec, resume=True) as directory:
             assert directory.load_checkpoint() is not None

@@ -101,6 +101,8 @@ class Rerun:
     gained: tuple[str, ...] = ()
     lost: tuple[str, ...] = ()
     divergence: Divergence | None = None
+    earlier_text: str = ""
+    """The earlier text of a shipped model in which the trace was replayed instead, if any."""
 
     @property
     def exit_code(self) -> Exit:

@@ -154,6 +154,10 @@ def write_headline(page: TextPage, result: CheckResult) -> None:
 
 def format_headline(result: CheckResult) -> str:
     """Return the overall verdict of a check as one sentence."""
+    return _describe_verdict(result) + (f", for {result.earlier_text}" if result.earlier_text else "")
+
+
+def _describe_verdict(result: CheckResult) -> str:
     match result.verdict:
         case Violated(trace):
             return trace_headline(trace)

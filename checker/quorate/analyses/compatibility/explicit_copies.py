@@ -12,7 +12,6 @@ from collections.abc import Container
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.compatibility.raft_paper import with_released_loops
 from quorate.language.collections import Map, Set
 from quorate.language.runtime.references import name_bindings, source_name, written_objects
 
@@ -35,7 +34,7 @@ IMPLICIT_FORMS = {
 
 def released_form(function: FunctionType, tree: ast.FunctionDef, model_class: Any) -> ast.FunctionDef:
     """Return the syntax tree of a model's function as earlier releases had it."""
-    return _without_explicit_copies(function, with_released_loops(function, tree, model_class), model_class)
+    return _without_explicit_copies(function, tree, model_class)
 
 
 def _without_explicit_copies(function: FunctionType, tree: ast.FunctionDef, model_class: Any) -> ast.FunctionDef:

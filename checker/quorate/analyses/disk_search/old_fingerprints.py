@@ -13,7 +13,6 @@ from types import FunctionType
 from typing import Any
 
 from quorate.analyses.compatibility.explicit_copies import released_form
-from quorate.analyses.compatibility.raft_paper import is_history_subclass
 from quorate.compiler.fingerprint import DependencyClosure, Fingerprinter
 from quorate.compiler.source import SourceFunction
 from quorate.language.actions import Action
@@ -33,9 +32,6 @@ parameters and body. Each body evaluates every parameter once, so inlining it do
 
 class Format5Fingerprints(Fingerprinter):
     """The fingerprints of formats 4 and 5, which cover the shipped models as earlier releases had them."""
-
-    def _classes(self) -> Iterable[type]:
-        return [base for base in super()._classes() if self.model._keeps_history or not is_history_subclass(base)]
 
     def _source(self, function: FunctionType) -> SourceFunction:
         source = super()._source(function)

@@ -37,6 +37,10 @@ MIN_FREE_BYTES = 1 << 30
 """The disk space that a search leaves free, or a tenth of the initially free space if that is less."""
 
 
+class ExistingSearchError(UsageError):
+    """A folder that has the requested search, which was not to be resumed."""
+
+
 class SearchDirectory:
     """The directory of one disk search, locked by this process while it is open."""
 
@@ -125,7 +129,7 @@ class SearchDirectory:
         if mismatch is not None:
             raise UsageError(f"--store {self.path}: {mismatch}", hint="name a new folder")
         if not resume:
-            raise UsageError(
+            raise ExistingSearchError(
                 f"--store {self.path}: the folder already contains a search",
                 hint="continue it with --resume, or name a new folder",
             )

@@ -62,6 +62,10 @@ class CheckCommand:
     def run(self) -> int:
         """Check every parameter assignment, and return the exit code of the worst result."""
         model = load_with_faults(self.options.model, self.options.faults)
+        if self.options.resume and self.options.store is not None:
+            from quorate.analyses.disk_search.stored_text import model_to_resume
+
+            model = model_to_resume(model, self.options.store)
         self.runner.load_seconds = time.perf_counter() - self.start_time
         grid = parse_parameters(model, self.options.parameters)
         if self.options.report is not None:

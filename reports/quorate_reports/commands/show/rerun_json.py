@@ -23,6 +23,7 @@ def replay_to_data(replay: Rerun, lost_parameters: Sequence[str]) -> dict[str, A
         "gained": list(replay.gained),
         "lost": list(replay.lost),
         "lost_parameters": list(lost_parameters),
+        **({"earlier_text": replay.earlier_text} if replay.earlier_text else {}),
         "divergence": _divergence_to_data(replay.divergence),
     }
 

@@ -28,6 +28,7 @@ def write_replay(page: TextPage, replay: Rerun, lost_parameters: Sequence[str]) 
             good = trace.kind in WITNESS_KINDS
             same = failure_label(trace) == label
             status = "still reproduces" if same else f"the trace now ends differently: {failure_label(trace)}"
+            status += f", for {replay.earlier_text}" if replay.earlier_text else ""
             page.line((f"{label}: {status}", GOOD if good else BAD))
         case Blocked():
             step = format_call(outcome.label or outcome.action, outcome.arguments)

@@ -13,7 +13,7 @@ from quorate.data.trace import Trace
 from quorate.execution.explanation.explain_step import Attempt, why
 from quorate.execution.rerun_outcome import Still, Undecided
 from quorate.execution.trace_files.load_trace import read_trace
-from quorate.execution.trace_files.replay import TraceReplay, replay_saved_trace
+from quorate.execution.trace_files.replay import TraceReplay, replay_in_any_text
 from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.execution.trace_files.trace_model_lookup import is_shipped_model, resolve_trace_model
 from quorate.execution.trace_files.version_1 import with_current_node_names
@@ -110,7 +110,7 @@ def _try_replay(trace: Trace, spec: str | None, faults: FaultBudgets | None, err
     """Replay a trace in the model `spec`. If `spec` is None, use the recorded model, and on an error print a note and
     return None."""
     try:
-        return replay_saved_trace(trace, *resolve_trace_model(trace, spec, faults, hint="--model MODEL"))
+        return replay_in_any_text(trace, *resolve_trace_model(trace, spec, faults, hint="--model MODEL"))
     except QuorateError as error:
         if spec is not None:
             raise
@@ -123,7 +123,7 @@ def _write_replay_if_notable(page: TextPage, replay: TraceReplay, *, always: boo
     from quorate_reports.commands.show.rerun_text import write_replay
 
     result = replay.result
-    differs = result.gained or result.lost or result.divergence or replay.lost_parameters
+    differs = result.gained or result.lost or result.divergence or replay.lost_parameters or result.earlier_text
     # An unchanged run to a bound is as undecided as it was when it was saved.
     is_as_saved = result.recorded.is_undecided and result.outcome == Undecided(NotALasso())
     if always or differs or not (is_as_saved or isinstance(result.outcome, Still)):

@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 LOCK = Path("quorate.lock")
 OLD_READERS = {
-    *("explicit_copies", "raft_paper", "format_1", "old_fingerprints", "revalidation"),
+    *("explicit_copies", "format_1", "old_fingerprints", "revalidation"),
     *("legacy_config", "version_5", "version_7"),
 }
 

@@ -22,6 +22,7 @@ from quorate.analyses.suite.claim import (
 from quorate.analyses.suite.claims.code_comparison import CodeComparison, rule_text
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, EditFindings, PropertyEdit
 from quorate.analyses.suite.claims.setting import narrower_setting
+from quorate.analyses.suite.claims.shipped_changes import as_recorded
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.config_schema import format_parameter
 from quorate.analyses.suite.former_names import with_current_record_names
@@ -106,7 +107,8 @@ def claims_record(outcome: CheckOutcome, like: CheckRecord) -> CheckRecord:
     version = like.fingerprint_version
     # A saved trace has the same fingerprint in every version.
     claims, code = outcome.older_fingerprints.get(version, (outcome.claims, outcome.code))
-    return CheckRecord(outcome.counts, claims, variables, code=code, fingerprint_version=version)
+    current = CheckRecord(outcome.counts, claims, variables, code=code, fingerprint_version=version)
+    return current if outcome.model is None else as_recorded(current, like, outcome.check)
 
 
 def find_record(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> CheckRecord | None:

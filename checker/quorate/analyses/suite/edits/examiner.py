@@ -24,6 +24,7 @@ from quorate.analyses.suite.claims.code_comparison import CodeComparison
 from quorate.analyses.suite.claims.comparison import claims_record, compare_counts
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.claims.setting import describe_setting, narrower_setting
+from quorate.analyses.suite.claims.shipped_changes import as_recorded
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.versions import step_source
 from quorate.analyses.suite.model_facts import describe_model
@@ -200,7 +201,9 @@ class _ClassExaminer:
         except QuorateError as error:
             log_if_bug(error)
             return error.message
-        if step_source(old, item.record.fingerprint_version).step_code().actions != item.code.old.actions:
+        code = step_source(old, item.record.fingerprint_version).step_code()
+        committed = as_recorded(CheckRecord(code=code), item.record, check).code
+        if committed is None or committed.actions != item.code.old.actions:
             return previous.explain_other_code(check)
         return ""
 

@@ -1,0 +1,103 @@
+"""The text of a shipped model against which a stored search resumes: the current one, or that of its release."""
+
+from __future__ import annotations
+
+import ast
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from types import FunctionType
+from typing import Any
+
+from quorate.analyses.disk_search.checkpoint import CheckpointCodec
+from quorate.analyses.disk_search.resume_key import compute_resume_key
+from quorate.analyses.disk_search.search_directory import (
+    FORMAT_VERSION,
+    METADATA_FILE,
+    ExistingSearchError,
+    SearchDirectory,
+    read_json,
+)
+from quorate.analyses.disk_search.stored_parameters import instance_to_resume
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import QuorateError, UsageError, join_names
+from quorate.language.code_analysis.call_graph import CallGraph, function_tree
+from quorate.language.code_analysis.members import member_functions
+from quorate.language.history.erasure import is_history_override
+from quorate.language.loading.earlier_texts import earlier_models, is_shipped, kept_parameters
+from quorate.language.model import Model, user_classes
+from quorate.language.transform.generated_steps import with_lock_cycle_check
+
+
+def as_stored(model: Model | type[Model], folder: Path) -> Model:
+    """Return the instance to resume with. A class gets the stored parameters, and an instance keeps its own."""
+    if not isinstance(model, Model):
+        return instance_to_resume(model_to_resume(model, folder), folder, {})
+    cls = model_to_resume(type(model), folder)
+    return model if cls is type(model) else instance_to_resume(cls, folder, kept_parameters(model, cls))
+
+
+def model_to_resume(model: type[Model], folder: Path) -> type[Model]:
+    """Return the model on top of an earlier text if only that has the stored resume key, or else `model` itself.
+
+    Raises UsageError if a user's override could behave differently in the two texts.
+    """
+    metadata = read_json(folder / METADATA_FILE)
+    if metadata is None or not earlier_models(model) or _has_stored_key(model, folder, metadata):
+        return model
+    earlier = next((text for text in earlier_models(model) if _has_stored_key(text, folder, metadata)), None)
+    if earlier is not None:
+        _reject_overrides(model, earlier, folder)
+    elif metadata["model"] == model.__name__ and metadata.get("format", 1) < FORMAT_VERSION:
+        # With such an override, Quorate 1.6.0 stored a key that mixes two texts. The user has edited nothing.
+        _reject_overrides(model, earlier_models(model)[-1], folder)
+    return earlier or model
+
+
+def _reject_overrides(model: type[Model], earlier: type[Model], folder: Path) -> None:
+    if overrides := sorted(_affected_overrides(model, earlier) | _affected_overrides(earlier, model)):
+        raise UsageError(
+            f"--store {folder}: this search began before an upgrade and cannot continue: {model.__name__} overrides "
+            f"{join_names(overrides)}, and the calling code differs from {earlier._earlier_text}",
+            hint="name a new folder, or resume with the release that began the search",
+        )
+
+
+def _has_stored_key(model: type[Model], folder: Path, metadata: dict[str, Any]) -> bool:
+    """Open the folder as the stored command would, but without `--resume`, so that nothing is written."""
+    names = [entry if isinstance(entry, str) else entry[0] for entry in metadata["properties"]]
+    options = metadata["options"]
+    with suppress(QuorateError):
+        build = ModelBuild(instance_to_resume(model, folder, {}))
+        lemmas = [lemma.name for lemma in build.model._meta.model_lemmas() if lemma.name in names]
+        build = build.with_selected_lemmas(lemmas)
+        declared = {prop.name: prop for prop in build.model._meta.model_properties()}
+        selected = tuple(declared[name] for name in names if name in declared)
+        build = build if options["deadlock"] else build.for_safety(selected)
+        chosen = with_lock_cycle_check(build.model, selected, deadlock=options["deadlock"])
+        system = build.system(chosen)
+        make_key = partial(compute_resume_key, build.model, system, chosen, options)
+        try:
+            SearchDirectory(folder, make_key, CheckpointCodec(system, ()), resume=False).close()
+        except ExistingSearchError:
+            return True
+    return False
+
+
+def _affected_overrides(model: type[Model], other: type[Model]) -> set[str]:
+    """Return the user's methods that are called from the shipped methods which `other` does not have unchanged."""
+    unchanged = set(map(_syntax, _methods(other, shipped=True)))
+    changed = [method for method in _methods(model, shipped=True) if _syntax(method) not in unchanged]
+    called = CallGraph(model).reachable(method for method in changed if not is_history_override(method))
+    return {method.__name__ for method in _methods(model, shipped=False) if method in called}
+
+
+def _methods(model: type[Model], *, shipped: bool) -> list[FunctionType]:
+    members = (member for cls in user_classes(model) if is_shipped(cls) == shipped for member in vars(cls).values())
+    return [function for member in members for function in member_functions(member)]
+
+
+def _syntax(function: FunctionType) -> tuple[str, ...]:
+    tree = function_tree(function)
+    nodes = [] if tree is None else [tree.args, *tree.body[ast.get_docstring(tree) is not None :]]
+    return function.__name__, *map(ast.dump, nodes)

@@ -1,0 +1,106 @@
+"""Broken variants of `raft-paper`. Each drops one rule of Figure 2 (Ongaro & Ousterhout, 2014)."""
+
+from __future__ import annotations
+
+from quorate import violates
+from quorate_models.raft_paper.model import RaftPaper
+
+
+class ForgetsVoteOnRestart(RaftPaper):
+    """A server does not persist votedFor, so it can vote again in the same term after a restart."""
+
+    expected = violates(
+        "election_safety",
+        found_at={"max_term": 1, "max_log": 0},
+        hidden_at={"max_term": 1, "max_log": 0, "restarts": False},
+    )
+
+    def restart(self, i):
+        """A server restarts without its vote (violates Figure 2, persistent state)."""
+        super().restart(i)
+        self.voted_for[i] = None
+
+
+class CountsStaleVotes(RaftPaper):
+    """A candidate counts a delayed vote from one of its earlier elections."""
+
+    expected = violates(
+        "election_safety", found_at={"max_term": 2, "max_log": 0}, hidden_at={"max_term": 1, "max_log": 0}
+    )
+
+    def on_vote_reply(self, m):
+        """A candidate counts a vote of any term (violates 5.2)."""
+        self.update_term(m.dst, m.term)
+        if self.role[m.dst] == self.Role.CANDIDATE and m.vote_granted:
+            self.count_vote(m.dst, m.src)
+
+
+class VotesForOutdatedLog(RaftPaper):
+    """A server votes without comparing logs, so a new leader can lack a committed entry."""
+
+    expected = violates(
+        "leader_completeness",
+        found_at={"max_term": 2, "max_log": 1, "restarts": False},
+        hidden_at={"max_term": 1, "max_log": 1},
+    )
+
+    def is_up_to_date(self, m):
+        """Accept any candidate's log (violates 5.4.1)."""
+        return True
+
+
+class KeepsConflictingEntries(RaftPaper):
+    """A follower appends the entries beyond the end of its log, but never deletes a conflicting one."""
+
+    expected = violates(
+        "log_matching",
+        found_at={"max_term": 2, "max_log": 2, "restarts": False},
+        hidden_at={"max_term": 1, "max_log": 1},
+    )
+
+    def append_new_entries(self, m):
+        """Skip every index that already has an entry (violates 5.3)."""
+        stored = len(self.log[m.dst]) - m.prev_log_index
+        self.log[m.dst].extend(m.entries[stored:])
+
+
+class TruncatesWithoutConflict(RaftPaper):
+    """A follower replaces its log after prevLogIndex, so a delayed heartbeat deletes an entry that it acknowledged."""
+
+    expected = violates(
+        "leader_completeness",
+        found_at={"max_term": 2, "max_log": 1, "restarts": False},
+        hidden_at={"max_term": 2, "max_log": 0},
+    )
+
+    def append_new_entries(self, m):
+        """Delete the following entries even if none conflicts (violates 5.3)."""
+        self.log[m.dst][m.prev_log_index :] = m.entries
+
+
+class IgnoresPrevLogTerm(RaftPaper):
+    """A follower accepts entries after any entry at prevLogIndex, even one of another term. It takes three terms."""
+
+    expected = violates(
+        "log_matching",
+        found_at={"max_term": 3, "max_log": 2, "restarts": False},
+        hidden_at={"max_term": 2, "max_log": 2, "restarts": False},
+    )
+
+    def has_previous_entry(self, m):
+        """Compare only the length of the log (violates 5.3)."""
+        return m.prev_log_index <= len(self.log[m.dst])
+
+
+class CommitsEarlierTerms(RaftPaper):
+    """The bug of Figure 8: a leader commits an entry of an earlier term by counting replicas. It takes four terms."""
+
+    expected = violates(
+        "leader_completeness",
+        found_at={"max_term": 4, "max_log": 1, "restarts": False},
+        hidden_at={"max_term": 3, "max_log": 1, "restarts": False},
+    )
+
+    def may_count_replicas(self, i, n):
+        """Count the replicas of any entry (violates 5.4.2)."""
+        return True
