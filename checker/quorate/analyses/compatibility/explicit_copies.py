@@ -12,7 +12,6 @@ from collections.abc import Container
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.compatibility.raft_paper import with_released_loops
 from quorate.language.collections import Map, Set
 from quorate.language.runtime.references import name_bindings, source_name, written_objects
 
@@ -49,7 +48,7 @@ def released_form(
     function: FunctionType, tree: ast.FunctionDef, model_class: Any, *, shares_stores: bool = True
 ) -> ast.FunctionDef:
     """Return the syntax tree of a model's function as earlier releases had it."""
-    tree = _without_explicit_copies(function, with_released_loops(function, tree, model_class), model_class)
+    tree = _without_explicit_copies(function, tree, model_class)
     return _with_sharing_stores(tree) if shares_stores and tree.name in SHARING_STORES else tree
 
 
