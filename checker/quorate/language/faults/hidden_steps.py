@@ -20,7 +20,7 @@ from quorate.language.timers import TICK, timer_variables
 def hidden_step_errors(model: Model) -> Iterator[Diagnostic]:
     """Yield the errors of a model with injected crashes."""
     actions = [action for action in model._meta.actions if action.name not in (TICK, *model.fault_actions)]
-    steps = [_Step(model, action) for action in actions if action.kind != "init"]
+    steps = [_StepSyntax(model, action) for action in actions if action.kind != "init"]
     for step in steps:
         yield from _down_test_errors(step)
     for name in timer_variables(type(model)):
@@ -29,7 +29,7 @@ def hidden_step_errors(model: Model) -> Iterator[Diagnostic]:
             yield Diagnostic("Q619", problem[0], None if declared is None else declared.span(), problem[1])
 
 
-class _Use(NamedTuple):
+class _SyntaxUse(NamedTuple):
     """A syntax node in a function, in which the expressions `up` stand for nodes that must be up."""
 
     path: str
@@ -37,7 +37,7 @@ class _Use(NamedTuple):
     up: Collection[str]
 
 
-class _Step:
+class _StepSyntax:
     """The source of an action, with its fault guards and its helpers."""
 
     def __init__(self, model: Model, action: Action) -> None:
@@ -54,10 +54,10 @@ class _Step:
         return texts if self.action.message is None else texts[:1]
 
     @cached_property
-    def uses(self) -> list[_Use]:
+    def uses(self) -> list[_SyntaxUse]:
         return [use for use in self._uses_in(self.action.body, self.up_nodes, ()) if not _is_guard(use.path)]
 
-    def _uses_in(self, function: Any, up: Collection[str], callers: tuple[Any, ...]) -> Iterator[_Use]:
+    def _uses_in(self, function: Any, up: Collection[str], callers: tuple[Any, ...]) -> Iterator[_SyntaxUse]:
         tree = function_tree(function)
         if tree is None or function in callers:
             return
@@ -67,7 +67,7 @@ class _Step:
         shadowed = {node: _loop_variables(outer) for outer in comprehensions for node in ast.walk(outer)}
         for node in nodes:
             visible = up - shadowed.get(node, set())
-            yield _Use(function.__code__.co_filename, node, visible)
+            yield _SyntaxUse(function.__code__.co_filename, node, visible)
             for callee, arguments in self.graph.bound_callees(node, function) if isinstance(node, ast.Call) else ():
                 passed = [text for name, value in arguments.items() for text in _renamed(visible, value, name)]
                 yield from self._uses_in(callee, passed, (*callers, function))
@@ -75,7 +75,7 @@ class _Step:
     def writes(self, timer: str) -> bool:
         return any(written_variable(use.node) == timer for use in self.uses)
 
-    def reads(self, timer: str) -> list[tuple[_Use, ast.AST]]:
+    def reads(self, timer: str) -> list[tuple[_SyntaxUse, ast.AST]]:
         """Return the places that read the ticks left in a timer, each with the node around it."""
         reads = []
         for use in self.uses:
@@ -124,7 +124,7 @@ def _loop_variables(comprehension: Any) -> set[str]:
     return {ast.unparse(loop.target) for loop in comprehension.generators}
 
 
-def _down_test_errors(step: _Step) -> Iterator[Diagnostic]:
+def _down_test_errors(step: _StepSyntax) -> Iterator[Diagnostic]:
     for use in step.uses:
         if (tested := _tested_node(use.node)) is not None and ast.unparse(tested) in use.up:
             message = f"a crash of this node disables {step.action.name}, so the test never finds it down"
@@ -135,7 +135,7 @@ def _down_test_errors(step: _Step) -> Iterator[Diagnostic]:
 # -- timers
 
 
-def _timer_problem(model: Model, timer: str, steps: list[_Step]) -> tuple[str, str] | None:
+def _timer_problem(model: Model, timer: str, steps: list[_StepSyntax]) -> tuple[str, str] | None:
     """Return the message and the hint if a crash can keep a timer from being handled."""
     is_paused = timer in model._paused_timers
     observers = [step for step in steps if any(_first_key(use.node) not in use.up for use, _ in step.reads(timer))]
@@ -153,7 +153,7 @@ def _timer_problem(model: Model, timer: str, steps: list[_Step]) -> tuple[str, s
     return message, f"declare it as Map({model._failing}, Timer(...)), or handle it in an action without that node type"
 
 
-def _blocked_handlers(steps: list[_Step], timer: str, *, nodes_up: int) -> list[_Step]:
+def _blocked_handlers(steps: list[_StepSyntax], timer: str, *, nodes_up: int) -> list[_StepSyntax]:
     """Return the steps that may be needed to handle a timeout, and that a crash can disable."""
     involved = [step for step in steps if step.writes(timer) or step.reads(timer)]
     blocked = [step for step in involved if len(step.up_nodes) > nodes_up]
@@ -209,5 +209,5 @@ def _is_expiry(test: ast.AST, timer: str) -> bool:
     return False
 
 
-def _names(steps: list[_Step]) -> str:
+def _names(steps: list[_StepSyntax]) -> str:
     return join_names(list(dict.fromkeys(step.action.name for step in steps)))

@@ -33,7 +33,7 @@ EMPTINESS_HINT = (
 
 def is_read_in(model: Model, networks: Collection[str], roots: Iterable[Callable[..., Any]]) -> bool:
     """Return True if some functions, or their helpers, mention a network other than to send or discard a message."""
-    source = _Source(model, roots)
+    source = _SyntaxTrees(model, roots)
     return any(source.methods_of(network) - {"send", "discard"} for network in networks)
 
 
@@ -42,7 +42,7 @@ def emptiness_errors(model: Model, prop: Property) -> Iterator[Diagnostic]:
     networks = {name: kind for name, kind in default_networks(model._meta.variables).items() if not kind.loss}
     if not networks or not _is_goal(model, prop):
         return
-    source = _Source(model, prop.functions)
+    source = _SyntaxTrees(model, prop.functions)
     for name, kind in networks.items():
         uses = source.attributes(name)
         tests = [use for use in uses if source.tests_emptiness(use, len(kind.messages))]
@@ -62,7 +62,7 @@ def _discarded_types(model: Model, network: str, kind: NetworkType) -> set[Messa
     """Return the types of the messages that some action may remove from a network."""
     discarded: set[MessageType] = set()
     for action in model._meta.actions:
-        source = _Source(model, [action.body])
+        source = _SyntaxTrees(model, [action.body])
         for call in (source.parents[method] for method in source.attributes("discard")):
             match call:
                 case ast.Call(ast.Attribute(ast.Attribute(_, name)), [message]) if name == network:
@@ -71,7 +71,7 @@ def _discarded_types(model: Model, network: str, kind: NetworkType) -> set[Messa
     return discarded
 
 
-class _Source:
+class _SyntaxTrees:
     """The syntax trees of some functions and of their helpers."""
 
     def __init__(self, model: Model, roots: Iterable[Callable[..., Any]]) -> None:

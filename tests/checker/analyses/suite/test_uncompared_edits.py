@@ -167,6 +167,16 @@ def test_a_guard_of_a_proof_is_compared_above_its_constants(suite, limit, code):
     assert run().exit_code == code
 
 
+def test_initial_states_are_not_compared_for_any_size():
+    start = "    @init(s=Server)\n    def start(self, s):\n        self.voted[s] = True\n\n    @invariant"
+    Path("quorate.toml").write_text(SEARCH + PROOF)
+    Path("m.py").write_text(MODEL.replace("    @invariant", start))
+    run(update=True).assert_verified()
+    commit_project()
+    edit_model("def start(self, s):\n", "def start(self, s):\n        require(self.servers < 6)\n")
+    assert not run()
+
+
 HARMLESS = {
     "enum member": ("        LEADER = 2\n", "        CANDIDATE = 3\n        LEADER = 2\n"),
     "swapped update": (LEADS + RECORDS, RECORDS + LEADS),

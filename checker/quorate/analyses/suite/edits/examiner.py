@@ -365,11 +365,12 @@ class _ClassExaminer:
         findings = EditFindings(actions=actions, renamed_actions=changed.renamed, differing_actions=differing)
         if is_shown or differing:
             return findings
-        # Counts compare the initial states, and so do the walks of a reduced search.
+        # Counts compare the initial states, and so do the walks of a reduced search, but only at their sizes.
         has_starts = any(item.is_counted for item in self.checks) or (is_reduced and self.has_compared_starts)
+        has_starts = has_starts and not any(item.free for item in self.checks)
         steps = {*changed.old_bodies, *changed.new_bodies}
         starts = [] if has_starts else [name for name in changed.code.changed_actions if name not in steps]
-        actions |= dict.fromkeys(starts, ActionEdit(obstacle="no search of the suite compares the initial states"))
+        actions |= dict.fromkeys(starts, ActionEdit(obstacle="only a search compares initial states, at its own size"))
         return replace(findings, uncompared_actions=(*changed.undecided, *starts))
 
     def _examine_property(self, item: _RecordedCheck, claim: SuiteClaim) -> tuple[str, PropertyEdit]:
