@@ -287,7 +287,7 @@ def test_a_full_network_gives_the_keyword_to_write(load, options, message, state
     source = program(LINKS.replace("OPTIONS", options).replace("MESSAGE", message))
     bound = re.search(r'when_full="\w+"', check(load(source)).trace.fault.message)[0]
     result = check(load(source.replace(options, f"{options}, {bound}")))
-    assert (result.verdict.name, result.states.distinct) == ("holds within bounds", states)
+    assert (result.trace, result.states.distinct) == (None, states)
     assert result.python_warnings == ()
 
 

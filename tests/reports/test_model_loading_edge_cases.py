@@ -23,7 +23,7 @@ from .sizes import STEP
 class Höhe(Model):
     '''Für größere Höhen.'''
 
-    n = Int(0, MOST, init=0)
+    n = Int(0, MOST + 1, init=0)
 
     @action
     def wächst(self):

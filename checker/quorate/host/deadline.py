@@ -13,6 +13,8 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 
 STEPS_PER_POLL = 256
+MIN_SECONDS = 1e-6
+"""The time limit of a search that starts after its deadline. A limit must be positive."""
 
 
 class DeadlineExceeded(Exception):  # noqa: N818 - an outcome, not an error
@@ -48,6 +50,11 @@ class Deadline:
     def seconds_left(self) -> float:
         """The remaining time, which is infinite without a limit and negative after it."""
         return math.inf if self.expires_at is None else self.expires_at - self.clock()
+
+    @property
+    def max_time(self) -> float | None:
+        """The time limit for a search that must end by this deadline."""
+        return None if self.expires_at is None else max(MIN_SECONDS, self.seconds_left)
 
     def within(self, seconds: float) -> Deadline:
         """Return the deadline of a phase that may take at most `seconds` of the remaining time."""

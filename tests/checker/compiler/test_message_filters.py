@@ -38,7 +38,9 @@ class Sent(Model):
 
 @pytest.mark.slow
 def test_a_selection_has_exactly_the_messages_of_its_type():
-    assert check(Sent, audit=True).assert_holds().states.distinct == 2**5
+    result = check(Sent, audit=True)
+    # Both invariants are true of every set of messages, so the search confirms what z3 finds.
+    assert (result.verdict.name, result.states.distinct) == ("vacuous", 2**5)
 
 
 def test_a_message_is_looked_up_without_a_loop_over_the_selection():

@@ -39,7 +39,7 @@ from quorate.language.model import with_history
 
 
 class Tank(Model):
-    level = Int(0, 3, init=0)
+    level = Int(0, 4, init=0)
 
     @action
     def fill(self):
@@ -390,7 +390,7 @@ def test_a_subclass_is_compared_with_its_base():
             self.peak = 3
 
     class Prefilled(Logged):
-        level = Int(0, 3, init=1)
+        level = Int(0, 4, init=1)
 
     assert transition_difference(Logged(), Tank()) is None
     assert transition_difference(Guarded(), Tank()) == "the action drain differs"

@@ -25,8 +25,8 @@ from quorate.search.liveness import edges_codegen
 from quorate.search.symmetry import reduction
 
 NETWORKS = {
-    "bit set": {},
-    "set": {"capacity": 4},
+    "bit set": {"loss": False},
+    "set": {"loss": False, "capacity": 4},
     "bag": {"duplicates": False, "capacity": 4},
     "fifo": {"order": "fifo", "capacity": 2},
 }

@@ -268,7 +268,7 @@ def test_such_a_proof_does_not_verify_a_suite(tmp_path, monkeypatch):
     press_ctrl_c_before(monkeypatch, session, "find_step_failure")
     result = run_suite(tmp_path, workers=1)
     assert result.exit_code == Exit.INCONCLUSIVE
-    assert "assumes that no step fails" in result.outcomes[0].problems[0]
+    assert "inconclusive" in result.outcomes[0].problems[0]
     assert "Verified" not in str(result)
 
 

@@ -30,8 +30,6 @@ from quorate.search.scenario_search import ScenarioRestriction
 
 CheckFunction: TypeAlias = Callable[[ModelBuild, Sequence[str], SearchOptions], CheckResult]
 """A function that checks the named properties of a model."""
-MIN_SECONDS = 0.001
-"""The time limit of a search that starts after the deadline. A limit must be positive."""
 
 
 class ScenarioChecker:
@@ -61,11 +59,8 @@ class ScenarioChecker:
                 return result
 
     def _search(self, model: Model, properties: Sequence[str]) -> CheckResult:
-        limits = replace(self.options.limits, max_time=self._seconds_left())
+        limits = replace(self.options.limits, max_time=self.deadline.max_time)
         return self.check(ModelBuild(model, self.cache_dir), properties, replace(self.options, limits=limits))
-
-    def _seconds_left(self) -> float | None:
-        return None if self.deadline.expires_at is None else max(MIN_SECONDS, self.deadline.seconds_left)
 
     def _needs_recheck(self, item: PropertyResult) -> bool:
         """Return True if a violation or witness (not a runtime error) was found before the scenario was complete."""
@@ -111,7 +106,7 @@ class ScenarioChecker:
         if violated_constraint(model, state) is not None:
             return False
         last = kernel.codec.encode(state)
-        options = SearchOptions(Limits(max_time=self._seconds_left()), self.options.interrupted, threads=1)
+        options = SearchOptions(Limits(max_time=self.deadline.max_time), self.options.interrupted, threads=1)
         with closing(BreadthFirstSearch(kernel, [last], [], options)) as search:
             run_until_stopped(limiting_steps(options.limits.max_time, options.interrupted)(search.run))
             return any(violation.kind == "invariant" for violation in search.stats.violations)

@@ -44,8 +44,7 @@ def search_skipped(result: ProofResult, build: ModelBuild, deadline: Deadline) -
 
 def _search(build: ModelBuild, names: Sequence[str], deadline: Deadline) -> CheckResult:
     selected = select_properties(build.model, names)
-    seconds = None if deadline.expires_at is None else max(0.0, deadline.seconds_left)
-    limits = Limits(GLANCE.max_states, None, seconds, default_memory_limit())
+    limits = Limits(GLANCE.max_states, None, deadline.max_time, default_memory_limit())
     options = SearchOptions(limits, deadline.interrupted, keep_going=True, threads=1, with_advice=False)
     with Exploration(build, selected, options, may_interpret=True) as run:
         return flag_initial_witnesses(run.result(), build.model, selected)

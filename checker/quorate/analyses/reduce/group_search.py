@@ -22,7 +22,7 @@ from quorate.data.reasons.inconclusive import Interrupted, LimitReached
 from quorate.data.reasons.symmetry import SymmetryDisabled
 from quorate.data.results import CheckResult, ReducedSearch, Removed, Seconds
 from quorate.data.verdict import Inconclusive
-from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.host.deadline import MIN_SECONDS, Deadline, DeadlineExceeded
 from quorate.host.interrupt import forbid_abort
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
@@ -38,8 +38,6 @@ if TYPE_CHECKING:
 
 MIN_STATES_TO_SWEEP = 100_000
 """The size from which a search is worth the cost of the dead-cell analysis."""
-MIN_SECONDS = 1e-6
-"""The time limit of a search that starts after the time is up. A limit must be positive."""
 
 
 class GroupSearch:

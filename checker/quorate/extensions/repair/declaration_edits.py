@@ -18,8 +18,8 @@ from quorate.language.types import NetworkType
 
 FIFO_ORDER = 'order="fifo"'
 NO_LOSS = "loss=False"
-KEEP_MESSAGES = "duplicates=True, capacity=None"
-"""The default network semantics: a message stays in the network and can be received any number of times."""
+KEEP_MESSAGES = "duplicates=True, loss=False, capacity=None"
+"""A message stays in the network and can be received any number of times."""
 DURABLE = "durable=True"
 
 
@@ -59,8 +59,8 @@ def apply_keywords(declared: Declaration, keywords: str) -> Declaration:
     elif isinstance(result, Network):
         if keywords == FIFO_ORDER:
             result.order = result.form = "fifo"
-        elif keywords == NO_LOSS:
-            result.loss = False
-        else:
+            return result
+        result.loss, result._declares_loss = False, True
+        if keywords == KEEP_MESSAGES:
             result.form, result.capacity = "set", None
     return result

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from quorate.analyses.mutation.file_change import FileChange
-from quorate.extensions.repair.declaration_edits import KEEP_MESSAGES
+from quorate.extensions.repair.declaration_edits import KEEP_MESSAGES, NO_LOSS
 from quorate.extensions.repair.edits import (
     DISABLE_ACTION,
     Edit,
@@ -237,8 +237,8 @@ def set_keywords(file: FileText, call: ast.expr, new: str) -> TextEdit:
             if old == keywords[keywords.index(old[0]) :][: len(old)]:
                 start, stop = file.span(old[0])[0], file.span(old[-1].value)[1]
                 if new == KEEP_MESSAGES and args and old[0] == keywords[0]:
-                    # These are the network's defaults, so delete the arguments instead.
-                    return TextEdit(file.span(args[-1])[1], stop, "")
+                    # The other two values are the network's defaults.
+                    return TextEdit(file.span(args[-1])[1], stop, f", {NO_LOSS}")
                 return TextEdit(start, stop, new)
     raise UnpatchableError
 

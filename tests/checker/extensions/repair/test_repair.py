@@ -337,8 +337,8 @@ def test_repair_edits_both_actions_that_violate_the_invariant(model):
 @pytest.mark.parametrize(
     ("text", "faults", "cost", "says"),
     [
-        (JOBS, {"crash": 1}, "is kept", "queue = Network(Job)"),
-        (JOBS, {"loss": 1}, "is kept", "queue = Network(Job)"),
+        (JOBS, {"crash": 1}, "is kept", "queue = Network(Job, loss=False)"),
+        (JOBS, {"loss": 1}, "is kept", "queue = Network(Job, loss=False)"),
         (JOBS.replace("capacity=1", "loss=True, capacity=1"), {}, "is sent again", "loss=False"),
     ],
 )

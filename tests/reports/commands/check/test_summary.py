@@ -218,8 +218,8 @@ class Pulse(Model):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--only", "running"), ("--only", "running", "--reduce")])
-def test_a_passing_check_warns_if_a_crash_can_stop_time(quorate, options):
+def test_a_check_is_refused_if_a_crash_can_stop_time(quorate, options):
     Path("pulse.py").write_text(UNOWNED_TIMER)
     outcome = quorate("check", "pulse.py", "--faults", "crash=1", "--no-z3", *options)
-    assert outcome.code == 0
-    assert "time stops if beat is due" in outcome.out
+    assert outcome.code == 150
+    assert "Q619" in outcome.err

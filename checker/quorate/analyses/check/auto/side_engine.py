@@ -11,10 +11,9 @@ from quorate.analyses.cover.space import CoverRun
 from quorate.data.reasons.size_advice import SizeAdvice
 from quorate.data.results import CheckResult, PropertyResult, SideMethod
 from quorate.data.verdict import Inconclusive
+from quorate.host.deadline import MIN_SECONDS
 from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, StopAtLimit, stop_verdict
-
-MIN_SECONDS = 0.001
 
 
 class SideEngine:
