@@ -16,11 +16,19 @@ from git_projects import git
 from quorate import check, run_suite
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
+from quorate_models.raft_paper import RaftPaper
 
 pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 STORED = Path(__file__).with_name("changed_text")
 AS_SHIPPED = "raft-paper as Quorate 1.5.0 shipped it"
+PATCH = """
+def may_commit(self, i, n):
+    return self.servers > 2 or all(j == i or self.match_index[i][j] >= n for j in self.Server)
+
+RaftPaper.may_commit = may_commit
+
+"""
 SIZES = {"servers": 2, "commands": 1, "max_term": 1, "max_log": 1, "restarts": False}
 
 
@@ -33,6 +41,8 @@ def release(request, tmp_path, monkeypatch):
             (tmp_path / member.name).write_bytes(archive.extractfile(member).read())
     monkeypatch.chdir(tmp_path / request.param)
     shutil.copy(STORED / "subclasses.py", ".")
+    # `PATCH` must not outlive its test.
+    monkeypatch.setattr(RaftPaper, "may_commit", RaftPaper.may_commit)
     return request.param
 
 
@@ -88,8 +98,10 @@ def test_a_script_resumes_its_own_subclass_and_runs_once(release):
         ("Observed", "== i for", "!= i for"),
         # Only the current text calls this method, so the key of the earlier text is unchanged.
         ("Observed", "    @invariant", "    def may_commit(self, i, n):\n        return True\n\n    @invariant"),
+        ("Observed", "    @invariant", "    may_commit = staticmethod(lambda i, n: True)\n\n    @invariant"),
+        ("Observed", "class Observed", PATCH + "class Observed"),
     ],
-    ids=["override", "edit", "new override"],
+    ids=["override", "edit", "new override", "static override", "patch"],
 )
 def test_an_override_or_an_edit_is_refused(release, quorate, name, old, new):
     edit("subclasses.py", old, new)
@@ -115,8 +127,9 @@ def test_an_unchanged_project_is_verified(release, has_git):
             "    @invariant",
             "    def may_commit(self, i, n):\n        return n > 9 or super().may_commit(i, n)\n\n    @invariant",
         ),
+        ("class Observed", PATCH + "class Observed"),
     ],
-    ids=["action", "property", "new override"],
+    ids=["action", "property", "new override", "patch"],
 )
 def test_an_edited_subclass_is_not_verified(release, old, new):
     edit("subclasses.py", old, new)

@@ -140,7 +140,7 @@ def test_a_trace_of_version_2_is_not_migrated(quorate, enter):
     restore_bugs("shop.py")
     data = json.loads(Path("traces/exclusive.trace.json").read_text())
     Path("copy.json").write_text(json.dumps(data | {"version": 2}))
-    assert "still reproduces" not in quorate("show", "copy.json", "--model", "shop.py:Lock").out
+    assert "can no longer have the value" in quorate("show", "copy.json", "--model", "shop.py:Lock").out
 
 
 @pytest.mark.parametrize(("options", "code"), [(["--why", "enter(c1)"], 0), (["--format", "dot"], Exit.SAFETY)])

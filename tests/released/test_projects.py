@@ -85,6 +85,7 @@ def test_stored_file_gives_the_recorded_answer(project, line, request, capsys):
     if line.startswith("test weakened"):
         # The copy is not in git, so its edited claims are now undecided instead of lost.
         recorded |= {"exit": 20, "answer": "undecided"}
+        recorded |= {"has_lost_claims": False} if "has_lost_claims" in recorded else {}
     # A later release may report more.
     assert {path: current.get(path) for path in recorded} == recorded
 

@@ -102,6 +102,11 @@ def _strip_sites(node: Any, aliases: dict[int, Any]) -> Any:
         read = {stmt.slot: _strip_sites(stmt.value, aliases) for stmt in node.body if isinstance(stmt, ir.Assign)}
         if all(isinstance(value, ir.Variable) for value in read.values()):
             return _strip_sites(node.result, aliases | read)
+    match node:
+        case ir.Fold(kind, "seq", (ir.Loop(slot, ir.Elements(_, source), (), ()),), ir.Local(_, element)):
+            # The shipped models now write `list(...)` where they relied on an implicit copy.
+            if slot == element and source.type == kind:
+                return _strip_sites(source, aliases)
     if not is_dataclass(node) or isinstance(node, type):
         return node
     values = {field.name: _strip_sites(getattr(node, field.name), aliases) for field in fields(node) if field.compare}

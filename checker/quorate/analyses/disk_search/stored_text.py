@@ -24,8 +24,8 @@ from quorate.data.errors import QuorateError, UsageError, join_names
 from quorate.language.code_analysis.call_graph import CallGraph, function_tree
 from quorate.language.code_analysis.members import member_functions
 from quorate.language.history.erasure import is_history_override
-from quorate.language.loading.earlier_texts import earlier_models, is_shipped, kept_parameters
-from quorate.language.model import Model, user_classes
+from quorate.language.loading.earlier_texts import earlier_models, kept_parameters, members_by_origin
+from quorate.language.model import Model
 from quorate.language.transform.generated_steps import with_lock_cycle_check
 
 
@@ -86,15 +86,16 @@ def _has_stored_key(model: type[Model], folder: Path, metadata: dict[str, Any]) 
 
 def _affected_overrides(model: type[Model], other: type[Model]) -> set[str]:
     """Return the user's methods that are called from the shipped methods which `other` does not have unchanged."""
-    unchanged = set(map(_syntax, _methods(other, shipped=True)))
-    changed = [method for method in _methods(model, shipped=True) if _syntax(method) not in unchanged]
-    called = CallGraph(model).reachable(method for method in changed if not is_history_override(method))
-    return {method.__name__ for method in _methods(model, shipped=False) if method in called}
+    unchanged = set(map(_syntax, _shipped_methods(other)))
+    changed = [method for method in _shipped_methods(model) if _syntax(method) not in unchanged]
+    called = CallGraph(model, is_conservative=True).names(
+        method for method in changed if not is_history_override(method)
+    )
+    return called & {name for name, member in members_by_origin(model, shipped=False) if member_functions(member)}
 
 
-def _methods(model: type[Model], *, shipped: bool) -> list[FunctionType]:
-    members = (member for cls in user_classes(model) if is_shipped(cls) == shipped for member in vars(cls).values())
-    return [function for member in members for function in member_functions(member)]
+def _shipped_methods(model: type[Model]) -> list[FunctionType]:
+    return [function for _, member in members_by_origin(model, shipped=True) for function in member_functions(member)]
 
 
 def _syntax(function: FunctionType) -> tuple[str, ...]:

@@ -18,7 +18,6 @@ class ExaminedCheck:
 
     outcome: CheckOutcome
     record: CheckRecord
-    is_renaming: bool
 
     @property
     def changed_actions(self) -> list[str]:
@@ -38,7 +37,6 @@ class EditedModel:
     search: CheckOutcome
     actions: tuple[str, ...]
     is_exercised: bool
-    is_renaming: bool
 
 
 def find_edited_models(checks: Sequence[ExaminedCheck]) -> Iterator[EditedModel]:
@@ -55,4 +53,4 @@ def find_edited_models(checks: Sequence[ExaminedCheck]) -> Iterator[EditedModel]
         actions = dict.fromkeys(name for item in related for name in item.changed_actions)
         is_exercised = any(item.has_other_counts for item in related)
         if actions or is_exercised:
-            yield EditedModel(search, tuple(actions), is_exercised, all(item.is_renaming for item in related))
+            yield EditedModel(search, tuple(actions), is_exercised)

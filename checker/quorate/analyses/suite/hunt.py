@@ -83,12 +83,20 @@ class BugHunter:
             if not free:
                 self.notes.append(f"{edit.search.check.model} has no integer parameter that a hunt could raise")
                 continue
-            for bug in self._try_hunt(edit.search, (), seconds / len(edits), free):
+            waived: list[str] = []
+            ends_at = self.seconds_left - seconds / len(edits)
+            while bugs := self._try_hunt(edit.search, (), self.seconds_left - ends_at, free, waived):
+                [bug] = bugs
                 is_old = recorded.is_violated_too(bug, self.interrupted)
-                if is_old is False or (is_old is None and not accepts_uncompared and not edit.is_renaming):
-                    return (bug,)
+                if is_old is False or (is_old is None and not accepts_uncompared):
+                    return bugs
                 age = "predates" if is_old else "may predate"
-                self.notes.append(f"a hunt stopped at a violation that {age} the edit: {bug.check.command}")
+                self.notes.append(f"a hunt found a violation that {age} the edit: {bug.check.command}")
+                # An old violation must not hide a new one. A failing step has no name by which to leave it out.
+                assert isinstance(bug.check, SearchCheck)
+                if not bug.check.properties:
+                    break
+                waived += bug.check.properties
         return ()
 
     def _unproved_parameters(self, edit: EditedModel) -> list[str] | None:
@@ -113,23 +121,30 @@ class BugHunter:
         safety = self._claimed_properties(search.check, instance)
         if not safety or any(name not in proved for name in safety):
             return integers
-        return [size for size in integers if any(size not in proved[name] for name in safety)] or None
+        # A proof for any value of one parameter does not cover it together with other values of the rest.
+        return None if all(proved[name].issuperset(integers) for name in safety) else integers
 
     def _try_hunt(
-        self, start: CheckOutcome, liveness: Sequence[str], seconds: float, free: Sequence[str] = ()
+        self,
+        start: CheckOutcome,
+        liveness: Sequence[str],
+        seconds: float,
+        free: Sequence[str] = (),
+        waived: Sequence[str] = (),
     ) -> tuple[CheckOutcome, ...]:
         errors: list[str] = []
         with OptionalStep("the hunt for a bug failed", errors.append):
-            if seconds > 0 and (bug := self._hunt(start, liveness, seconds, free)) is not None:
+            if seconds > 0 and (bug := self._hunt(start, liveness, seconds, free, waived)) is not None:
                 return (bug,)
         self.notes += errors
         self.failure = self.failure or "".join(errors)
         return ()
 
     def _hunt(
-        self, start: CheckOutcome, liveness: Sequence[str], seconds: float, free: Sequence[str]
+        self, start: CheckOutcome, liveness: Sequence[str], seconds: float, free: Sequence[str], waived: Sequence[str]
     ) -> CheckOutcome | None:
-        """Raise the parameters that are `free` or `any`, to violate the properties `liveness`, or else safety."""
+        """Raise the parameters that are `free` or `any`, to violate the properties `liveness`, or else the safety
+        properties that are not `waived`."""
         check = start.check
         if self.interrupted():
             self.notes.append("the hunt for a bug was cut short")
@@ -151,7 +166,9 @@ class BugHunter:
         if liveness:
             result = hunt_lasso(build, free, liveness, covers=covers, deadline=deadline, on_progress=report)
         else:
-            safety = self._claimed_properties(check, build.model)
+            safety = [name for name in self._claimed_properties(check, build.model) if name not in waived]
+            if waived and not safety:
+                return None
             searched = self._searched_values(start)
             result = hunt(
                 build, free, searched, properties=safety, covers=covers, deadline=deadline, on_progress=report

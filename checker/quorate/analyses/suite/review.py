@@ -103,7 +103,7 @@ class SuiteBaselines:
             self._has_cleared_edits |= compared.is_as_expected and not outcome.is_as_expected
             revised.append(compared)
             if record is not None and record.code is not None and not outcome.problems:
-                self.examined.append(ExaminedCheck(compared, record, edits.is_renaming))
+                self.examined.append(ExaminedCheck(compared, record))
         # A search that differs shows that its model has changed, so the other checks need no comparison of the actions.
         changed = {outcome.check.spec for outcome in revised if outcome.differences}
         return tuple(

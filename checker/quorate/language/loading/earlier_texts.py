@@ -19,6 +19,7 @@ from types import ModuleType
 from typing import Any
 
 from quorate.data.errors import QuorateError
+from quorate.language.code_analysis.members import method_function
 from quorate.language.faults.injection import BUDGET_PARAMS, with_faults
 from quorate.language.loading.finder import find_module, installed_model_location, installed_model_names
 from quorate.language.loading.importer import QUORATE_PACKAGES, is_user_file
@@ -27,6 +28,8 @@ from quorate.language.params import constant_to_data
 from quorate.language.source.parse_cache import compile_source, parse_file
 
 TEXTS_FOLDER = "earlier_texts"
+SHARED_PACKAGES = ("quorate", "quorate_invariants")
+"""The packages from which a shipped model gets members."""
 
 
 def earlier_models(model: type[Model]) -> tuple[type[Model], ...]:
@@ -69,6 +72,22 @@ def kept_parameters(model: Model, earlier: type[Model]) -> dict[str, Any]:
 def is_shipped(cls: type) -> bool:
     """Return True for a class of a package that keeps its earlier texts."""
     return bool(_texts_folders(cls))
+
+
+def members_by_origin(model: type[Model], *, shipped: bool) -> list[tuple[str, Any]]:
+    """Return the members of a model's classes that are shipped, or else those that the user has defined or patched."""
+    members = []
+    for cls in user_classes(model):
+        package = cls.__module__.partition(".")[0]
+        for name, member in vars(cls).items():
+            function = method_function(member)
+            is_patched = function is not None and str(function.__module__).partition(".")[0] not in (
+                package,
+                *SHARED_PACKAGES,
+            )
+            if (is_shipped(cls) and not is_patched) == shipped:
+                members.append((name, member))
+    return members
 
 
 def _texts_folders(cls: type) -> list[Path]:

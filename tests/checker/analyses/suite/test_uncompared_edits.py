@@ -66,8 +66,8 @@ def run(**options):
     return run_suite(workers=1, **options)
 
 
-def record(suite=SEARCH, *, in_git=True):
-    Path("m.py").write_text(MODEL)
+def record(suite=SEARCH, *, in_git=True, model=MODEL):
+    Path("m.py").write_text(model)
     Path("quorate.toml").write_text(suite)
     run(update=True).assert_verified()
     if in_git:
@@ -217,3 +217,56 @@ def test_code_that_iterates_over_an_enum_depends_on_all_its_members():
     commit_project()
     edit_model(*HARMLESS["enum member"])
     assert not run(update="behavior").updates
+
+
+def test_a_renamed_parameter_does_not_excuse_a_bug():
+    record()
+    Path("m.py").write_text(MODEL.replace(*TWO_VOTES).replace("servers", "size"))
+    assert run().answer == "broken"
+
+
+def test_an_old_violation_at_a_larger_size_does_not_hide_a_new_one():
+    few = "    @invariant\n    def few(self):\n        return self.servers < 4 or not any(self.voted.values())\n\n"
+    record(model=MODEL.replace("    @invariant\n", few + "    @invariant\n"))
+    edit_model(*TWO_VOTES)
+    result = run()
+    assert (result.answer, result.outcomes[-1].counterexample.property) == ("broken", "one_leader")
+
+
+def test_a_proof_at_another_value_of_one_parameter_does_not_replace_the_hunt():
+    model = MODEL.replace("    Server = ", "    rounds = Param(2)\n    Server = ")
+    record(SEARCH + PROOF.replace('"any"', '"any", rounds = 1'), model=model)
+    edit_model(TWO_VOTES[0], f"{TWO_VOTES[0]} or (self.rounds > 1 and {TWO_VOTES[1]})")
+    assert run().answer == "broken"
+
+
+@pytest.mark.parametrize("skip", ["if self.servers > 40:\n            return", "require(self.servers <= 40)"])
+def test_an_assertion_that_moves_behind_a_jump_or_a_guard_needs_a_review(skip):
+    record(SEARCH + PROOF, model=MODEL.replace(ASSERTS, f"{ASSERTS}        {skip}\n"))
+    edit_model(f"{ASSERTS}        {skip}\n", f"        {skip}\n{ASSERTS}")
+    assert not run(update="behavior").updates
+
+
+@pytest.mark.parametrize(
+    ("method", "is_leader"),
+    [
+        ("", "self.role[s].value > 1"),
+        (
+            "        def __gt__(self, other):\n            return self.value > other.value\n",
+            "self.role[s] > self.Role.FOLLOWER",
+        ),
+    ],
+    ids=["value", "operator"],
+)
+def test_a_property_depends_on_the_enum_values_that_it_can_read(method, is_leader):
+    model = MODEL.replace("LEADER = 2\n", "LEADER = 2\n" + method)
+    record(model=model.replace("if self.role[s] == self.Role.LEADER", f"if {is_leader}"))
+    edit_model("LEADER = 2", "LEADER = -2")
+    assert not run(update="behavior")
+
+
+@pytest.mark.parametrize("threshold", ["self.cap", "2 * 3"])
+def test_a_guard_of_a_proof_is_compared_above_a_parameter_or_a_product(threshold):
+    record(SEARCH + PROOF, model=MODEL.replace("    Server = ", "    cap = Param(5)\n    Server = "))
+    edit_model("not self.voted[s]", f"not self.voted[s] and self.servers <= {threshold}")
+    assert run().exit_code == Exit.VACUOUS

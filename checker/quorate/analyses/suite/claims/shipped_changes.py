@@ -14,9 +14,9 @@ from quorate.analyses.suite.definitions.catalog import bound_fingerprints, prope
 from quorate.analyses.suite.definitions.versions import step_source
 from quorate.data.errors import QuorateError
 from quorate.language.code_analysis.call_graph import CallGraph
-from quorate.language.loading.earlier_texts import earlier_models, is_shipped, kept_parameters
+from quorate.language.loading.earlier_texts import earlier_models, kept_parameters, members_by_origin
 from quorate.language.loading.finder import find_model
-from quorate.language.model import Model, user_classes
+from quorate.language.model import Model
 
 
 def as_recorded(current: CheckRecord, record: CheckRecord, check: SuiteCheck) -> CheckRecord:
@@ -57,8 +57,7 @@ def _pair_fingerprints(
 ) -> list[tuple[Fingerprinted, Fingerprinted]]:
     """Pair the fingerprint of each part of a model with those that the part has on top of the earlier texts."""
     pairs = []
-    own_names = {name for base in user_classes(cls) if not is_shipped(base) for name in vars(base)}
-    own_names -= vars(Model).keys()
+    own_names = dict(members_by_origin(cls, shipped=False)).keys() - vars(Model).keys()
     for earlier in earlier_models(cls):
         with suppress(QuorateError):
             model = cls(**dict(parameters))

@@ -10,6 +10,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.compiler.source import COMPREHENSIONS, SourceFunction, assigned_names
+from quorate.language.code_analysis.call_graph import is_library_function
 from quorate.language.source.scopes import closure_values
 
 IGNORED_FIELDS = {"annotation", "ctx", "decorator_list", "kind", "returns", "type_comment", "type_params"}
@@ -116,8 +117,7 @@ class CanonicalSyntax:
         if not isinstance(owner, enum.EnumMeta):
             return None
         # A method of the enum may depend on any member.
-        has_methods = any(not name.startswith("_") for name in vars(owner).keys() - owner.__members__.keys())
-        return None if has_methods else owner.__members__.get(node.attr)
+        return None if has_own_methods(owner) else owner.__members__.get(node.attr)
 
     def _dump_attribute(self, node: ast.Attribute, binders: Mapping[str, ast.AST]) -> str:
         if (member := self._enum_member(node, binders)) is not None:
@@ -137,6 +137,13 @@ class CanonicalSyntax:
             is_method = node in self._callables or owner_name in self.parameters[:1]
             self.members[node.attr] = self.members.get(node.attr, False) or is_method
         return f"{owner}.{node.attr}"
+
+
+def has_own_methods(members: enum.EnumMeta) -> bool:
+    """Return True if an enum defines a method or a property, including an operator such as `__lt__`."""
+    attributes = {name: value for name, value in vars(members).items() if name not in members.__members__}
+    operators = (value for value in attributes.values() if isinstance(value, FunctionType))
+    return any(not name.startswith("_") for name in attributes) or not all(map(is_library_function, operators))
 
 
 def _callable_nodes(tree: ast.AST) -> set[ast.AST]:

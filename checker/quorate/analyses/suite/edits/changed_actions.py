@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
@@ -58,7 +58,7 @@ class ChangedActions:
         self,
         code: CodeComparison,
         instances: Sequence[CheckedInstance],
-        proof_instances: Callable[[int], Sequence[CheckedInstance]],
+        proof_instances: Callable[[int, Collection[str]], Sequence[CheckedInstance]],
         subjects: set[Fingerprinted],
         deadline: Deadline,
         *,
@@ -93,17 +93,17 @@ class ChangedActions:
         self.edited = {old: self.sources.edited_functions(before[old], after[new]) for old, new in names.items()}
         self.suspects: list[Mapping[str, object]] = []
         """The parameter values at which some action is not known to be equivalent."""
-        self.general = proof_instances(self._size_above_constants())
+        functions = [item for edited in self.edited.values() for item in edited]
+        numbers = [number for item in functions for number in item.numbers]
+        self.general = [*proof_instances(_size_above(numbers), ())]
+        # A parameter can be a threshold too, which the other parameters must exceed.
+        for name in sorted({name for item in functions for name in item.new_parameters}):
+            self.general += proof_instances(_size_above([*numbers, new._meta.parameter_values[name]]), [name])
         self.instances = [*instances, *self.general]
         chosen = instances if at_every_size else self._instances_for(instances)
         self.comparisons = self._compare(names, [*chosen, *self.general])
         self.renamed = {old: new for old, new in candidates.items() if self._has(old, StepRelation.EQUIVALENT)}
         self.kept = {old: new for old, new in names.items() if old == new or old in self.renamed}
-
-    def _size_above_constants(self) -> int:
-        """Return a size at which a count can exceed each constant of the edited code, without the acting node."""
-        numbers = (number for functions in self.edited.values() for item in functions for number in item.numbers)
-        return max([MIN_PROOF_SIZE, *(number + 2 for number in numbers if number + 2 <= MAX_PROOF_SIZE)])
 
     def _obstacle(self, action: str) -> str:
         """Return the reason why it is unknown whether an action takes the same steps, or ""."""
@@ -251,6 +251,11 @@ def describe_obstacle(error: Exception) -> str:
     if isinstance(error, DeadlineExceeded):
         return OUT_OF_TIME
     return error.message if isinstance(error, QuorateError) else str(error)
+
+
+def _size_above(numbers: Iterable[int]) -> int:
+    """Return a size at which a count can exceed each of the numbers, without the acting node."""
+    return max([MIN_PROOF_SIZE, *(number + 2 for number in numbers if number + 2 <= MAX_PROOF_SIZE)])
 
 
 def _action_bodies(model: Model) -> dict[str, object]:

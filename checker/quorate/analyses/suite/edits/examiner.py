@@ -343,11 +343,12 @@ class _ClassExaminer:
             assert item.outcome.model is not None
             instances.append(CheckedInstance(item.outcome.model.values, partial(self.instances, item)))
 
-        def proof_instances(size: int) -> list[CheckedInstance]:
+        def proof_instances(size: int, fixed: Collection[str]) -> list[CheckedInstance]:
             raised = []
             for item in (item for item in self.ordered if item.free):
                 values = self.instances(item).new._meta.parameter_values
-                sizes = tuple(sorted(_raised_sizes(item.free, values, size)))
+                free = [parameter for parameter in item.free if parameter.name not in fixed]
+                sizes = tuple(sorted(_raised_sizes(free, values, size)))
                 raised.append(CheckedInstance({**values, **dict(sizes)}, partial(self.instances, item, sizes)))
             return raised
 

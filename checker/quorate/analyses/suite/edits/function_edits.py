@@ -5,14 +5,21 @@ from __future__ import annotations
 import ast
 import difflib
 from collections import defaultdict
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
+from operator import add, lshift, mul
 from pathlib import Path
 from typing import Any, TypeGuard
 
 from quorate.analyses.suite.claims.edit_findings import FunctionEdit
 from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction, has_assertion, names_in
 
+GROWING_OPERATORS: dict[type, Callable[[int, int], int]] = {
+    ast.Add: add,
+    ast.Mult: mul,
+    ast.Pow: pow,
+    ast.LShift: lshift,
+}
 CONTEXT_LINES = 2
 HEADER_LINES = 3
 """The names of both files, and the position of the first change."""
@@ -29,6 +36,8 @@ class EditedFunction:
     """The integers that only the new version has, in its code or in a constant that it reads."""
     numbers: frozenset[int] = frozenset()
     """The integers of both versions."""
+    new_parameters: frozenset[str] = frozenset()
+    """The integer parameters that only the new version reads."""
 
     @property
     def versions(self) -> tuple[ModelFunction, ...]:
@@ -89,7 +98,12 @@ class SourcePair:
         new_texts = [*self.new.definitions(names, reachable[1]), *(function.text for function in new)]
         diff = _diff((new or old)[0], old_texts, new_texts)
         before, after = _numbers(self.old, old), _numbers(self.new, new)
-        return EditedFunction(tuple(old), tuple(new), diff, frozenset(after - before), frozenset(after | before))
+        values = self.new.model._meta.parameter_values
+        added = {name for function in new for name in function.names}.difference(*(function.names for function in old))
+        parameters = frozenset(name for name in added if type(values.get(name)) is int)
+        return EditedFunction(
+            tuple(old), tuple(new), diff, frozenset(after - before), frozenset(after | before), parameters
+        )
 
 
 def _check_statements(functions: Sequence[ModelFunction], markers: set[str]) -> set[str]:
@@ -117,15 +131,24 @@ def _calls(caller: EditedFunction, callee: EditedFunction) -> bool:
 
 
 def _numbers(source: FunctionSource, functions: list[ModelFunction]) -> set[int]:
-    """Return the integer literals of some functions, and of the constants that they read."""
+    """Return the constant integers of some functions, and of the constants that they read."""
     texts = source.definitions({name for function in functions for name in function.names}, functions)
     # The arguments of a declaration, such as `Int(0, 3)`, are no values of the code.
     constants = [tree for tree in map(ast.parse, texts) if not any(isinstance(n, ast.Call) for n in ast.walk(tree))]
     nodes = [node for tree in (*constants, *(function.tree for function in functions)) for node in ast.walk(tree)]
     # The 2 in a majority, `servers // 2 + 1`, singles out no size.
     halvings = {node.right for node in nodes if _is_halving(node)}
-    literals = (node for node in nodes if isinstance(node, ast.Constant) and node not in halvings)
-    return {node.value for node in literals if isinstance(node.value, int)}
+    return {value for node in nodes if node not in halvings and (value := _constant_value(node)) is not None}
+
+
+def _constant_value(node: ast.AST) -> int | None:
+    match node:
+        case ast.Constant(int(value)):
+            return value
+        case ast.BinOp(left, operator, right) if type(operator) in GROWING_OPERATORS:
+            first, second = _constant_value(left), _constant_value(right)
+            return None if first is None or second is None else GROWING_OPERATORS[type(operator)](first, second)
+    return None
 
 
 def _is_halving(node: ast.AST) -> TypeGuard[ast.BinOp]:

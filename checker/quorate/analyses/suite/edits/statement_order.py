@@ -6,10 +6,12 @@ import ast
 from collections.abc import Iterator, Sequence
 from itertools import combinations
 
-from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction, names_in
+from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction, has_assertion, names_in
 from quorate.language.source.writes import own_write, written_variable
 
 BLOCKS = ("body", "orelse")
+JUMPS = (ast.Return, ast.Break, ast.Continue)
+GUARDS = frozenset({"require", "within"})
 
 
 def swaps_independent_statements(source: FunctionSource, old: ModelFunction, new: ModelFunction) -> bool:
@@ -43,8 +45,14 @@ def _swaps(old: Sequence[ast.stmt], new: Sequence[ast.stmt]) -> Iterator[tuple[a
 
 
 def _affects(source: FunctionSource, function: ModelFunction, writer: ast.stmt, reader: ast.stmt) -> bool:
-    mentioned = names_in(_with_helpers(source, function, reader))
-    for node in (node for root in _with_helpers(source, function, writer) for node in ast.walk(root)):
+    writing, reading = (_with_helpers(source, function, statement) for statement in (writer, reader))
+    # A jump or a guard may skip the other statement only at sizes that were not compared.
+    if any(isinstance(node, JUMPS) for node in ast.walk(writer)):
+        return True
+    if GUARDS & names_in(writing) and any(map(has_assertion, reading)):
+        return True
+    mentioned = names_in(reading)
+    for node in (node for root in writing for node in ast.walk(root)):
         if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store) and node.id in mentioned:
             return True
         write = own_write(node)
