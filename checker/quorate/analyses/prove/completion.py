@@ -28,8 +28,9 @@ from quorate.data.next_steps import ASSUMPTION_NAME, FalseElsewhere, MissingLemm
 from quorate.data.obligations import Diagnosis, EarlyCounterexample, Finding
 from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.parameterized import InferenceFailure
+from quorate.data.reasons.vacuous import NoInitialState
 from quorate.data.results import FoundLemma
-from quorate.data.verdict import Proved, Violated
+from quorate.data.verdict import Proved, Vacuous, Violated
 from quorate.host.cache import CacheEntry
 from quorate.host.question import UndescribableError
 from quorate.language.model import derive_model
@@ -59,6 +60,9 @@ class ProofCompletion:
         self._other_values: OtherValues | None = None
 
     def run(self, *, has_false_lemma: bool) -> None:
+        # Inference needs reachable states as samples.
+        if self.best.verdict == Vacuous(NoInitialState()):
+            return
         self._narrow_scope()
         if self._may_infer() and not (has_false_lemma and self._earlier_failure().read() is not None):
             if not has_false_lemma:

@@ -32,6 +32,8 @@ from quorate import (
 )
 from quorate.analyses.prove.lemmas.source_atoms import extract_templates
 from quorate.data.errors import Exit, LoadError
+from quorate.data.reasons.vacuous import NoInitialState
+from quorate.data.verdict import Vacuous
 from quorate_reports.commands.prove.text import proof_headline
 from quorate_reports.formats.proof_json import proof_result_to_data
 
@@ -109,7 +111,7 @@ class CopyOverflows(Lock):
 
     @action
     def copy(self):
-        self.target = self.source
+        self.target = set(self.source)
 
 
 class QueueOverflows(Lock):
@@ -181,6 +183,35 @@ def test_constraint_error_in_initial_state_is_a_load_error():
     for free in ([], ["workers"]):
         with pytest.raises(LoadError, match="ratio fails in an initial state"):
             proved(Divides, for_any=free)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("cause", ["constraint", "init"])
+@pytest.mark.parametrize("is_inductive", [True, False])
+def test_a_proof_without_an_initial_state_is_vacuous(cause, is_inductive):
+    class Empty(Model):
+        workers = Param(2, minimum=1)
+        Worker = Node(workers)
+        inside = Set(Worker, init=set())
+
+        @init
+        def start(self):
+            require(cause != "init")
+
+        @constraint
+        def is_busy(self):
+            return cause != "constraint" or len(self.inside) > 0
+
+        @action(w=Worker)
+        def enter(self, w):
+            require(not is_inductive or not self.inside)
+            self.inside.add(w)
+
+        @invariant
+        def mutex(self):
+            return all(a == b for a in self.inside for b in self.inside)
+
+    assert prove(Empty).verdict == check(Empty).verdict == Vacuous(NoInitialState())
 
 
 def test_runtime_error_at_fixed_size_is_a_violation():
