@@ -195,6 +195,18 @@ HELPERS = {
         "C({x}).f",
     ),
     "nested": ("def f(p):\n    def g():\n        return p is True\n    return g()", "f({x})"),
+    "loop else": ("def f(p):\n    for _ in 'a':\n        pass\n    else:\n        return p is True", "f({x})"),
+    "later iteration": (
+        "def f(p):\n    a = b = 0\n    for _ in 'abc':\n        r, a, b = a is True, b, p\n    return r",
+        "f({x})",
+    ),
+    "while": (
+        "def f(p):\n    a = r = 0\n    while not r:\n        r, a = 1 + (a is True) if a else 0, p\n    return r",
+        "f({x})",
+    ),
+    "partial": ("from functools import partial\ng = partial(lambda a, p: p is True, 1)", "g({x})"),
+    "new partial": ("from functools import partial\ndef f(a, p):\n    return p is True", "partial(f, 1)({x})"),
+    "bound by partial": ("from functools import partial\ndef f(p):\n    return p is True", "partial(f, {x})()"),
     "lambda": ("", "any(map(lambda v: v is True, [{x}]))"),
     "set": ("def f(**options):\n    return True in {options['p']}", "f(p={x}, q=P)"),
 }

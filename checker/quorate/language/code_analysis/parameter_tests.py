@@ -14,6 +14,7 @@ import inspect
 import operator
 from collections import ChainMap
 from collections.abc import Iterable, Mapping, Sequence, Set
+from functools import partial
 from types import FunctionType, MethodType
 from typing import Any
 
@@ -159,7 +160,11 @@ class SilentTests:
                 sources = self._evaluate(source)
                 self._reject_keyed(source, sources)
                 self._bind(target, [part for value in sources for part in _elements(value)])
-                self.evaluate_all(rest)
+                self._repeat(rest)
+                self.evaluate_all(getattr(node, "orelse", ()))
+            case ast.While(condition, body, otherwise):
+                self._repeat([condition, *body])
+                self.evaluate_all(otherwise)
             case ast.AugAssign(target, operation, value):
                 self._bind(target, self._evaluate(ast.copy_location(ast.BinOp(target, operation, value), node)))
             case ast.Return(ast.expr() as value):
@@ -176,6 +181,13 @@ class SilentTests:
                     self._compare(node, first, test, second)
             case _:
                 self.evaluate_all(ast.iter_child_nodes(node))
+
+    def _repeat(self, body: Sequence[ast.AST]) -> None:
+        """Analyze the body of a loop until it passes a parameter to no further local."""
+        previous = None
+        while previous != (holders := {name for name, values in self._locals.items() if _has_parameter(values)}):
+            previous = holders
+            self.evaluate_all(body)
 
     def _bind(self, target: ast.expr, values: list[Any]) -> None:
         match target:
@@ -276,19 +288,23 @@ class SilentTests:
     ) -> list[Any]:
         """Analyze a call of a class or of a library function, which may put a parameter among its `inputs` anywhere."""
         cls = callee if isinstance(callee, type) else None
+        inputs = [*inputs, callee] if isinstance(callee, partial) else list(inputs)
+        for item in inputs:  # the list grows
+            inputs += [item.func, *item.args, *item.keywords.values()] if isinstance(item, partial) else []
         fields = [vars(item) for item in inputs if _is_plain_object(item)]
         results = [_Derived(cls)] if _has_parameter([inputs, fields]) else []
         if _is_helper(constructor := _attribute(cls, "__init__")):
             self._enter(constructor, [[], *arguments], keywords)
         if _is_helper(constructor := _attribute(cls, "__post_init__")):
             self._enter(constructor, [results], {})
-        if results and cls in (None, map, filter):
+        if results and cls in (None, map, filter, partial):
             for helper in inputs:
                 if isinstance(helper, ast.Lambda | ast.FunctionDef) or _is_helper(helper):
                     self._call_helper(helper, [], {"": results})
         if isinstance(node.func, ast.Attribute) and node.func.attr in STORING_METHODS:
             self._bind(node.func.value, results)
-        return results
+        # The stand-in for a partial function only holds the inputs for its later calls.
+        return [*results, partial(print, *inputs)] if cls is partial else results
 
     def _enter(self, function: FunctionType, arguments: Sequence[Any], keywords: Mapping[str, Any]) -> list[Any]:
         tree = None if is_library_function(function) or function in self._callers else definition_tree(function)
