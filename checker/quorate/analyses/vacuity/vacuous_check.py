@@ -21,6 +21,8 @@ from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Inconclusive, Vacuous
 from quorate.extension_table import BACK_ENDS
 from quorate.host.deadline import Deadline
+from quorate.language.properties.base import Property
+from quorate.language.properties.ltl import Formula
 
 SAMPLING_SECONDS = 1.0
 """The CPU time for random states in this process. The child process repeats them, so no answer depends on it."""
@@ -44,7 +46,8 @@ def find_all_vacuous(
 ) -> PropertyResults | Inconclusive | None:
     """Return the results with `cannot_fail` set if none of these passed properties can fail, and None if one may."""
     names = [item.name for item in items if item.cannot_fail is None and item.is_applicable]
-    invariants = [prop for prop in build.model._meta.model_properties() if prop.name in names and prop.is_any_invariant]
+    selected = (_as_invariant(prop) for prop in build.model._meta.model_properties() if prop.name in names)
+    invariants = [prop for prop in selected if prop.is_any_invariant]
     # The search has examined the other kinds of property.
     if not items or len(invariants) < len(names):
         return None
@@ -70,6 +73,12 @@ def find_all_vacuous(
             return Inconclusive(Interrupted(running="the vacuity check")) if interrupted() else None
     findings = with_larger_parameters(build, names, interrupted)
     return PropertyResults(replace(item, cannot_fail=findings.get(item.name, item.cannot_fail)) for item in items)
+
+
+def _as_invariant(prop: Property) -> Property:
+    """Return the invariant `p` for `always(p)`, and any other property unchanged."""
+    is_invariant = prop.formula == Formula("always", (Formula("is", (prop.predicate,)),))
+    return Property("invariant", prop.predicate, given=prop.name) if is_invariant else prop
 
 
 def vacuous_verdict(items: Sequence[PropertyResult]) -> Vacuous:

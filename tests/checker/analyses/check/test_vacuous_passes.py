@@ -368,3 +368,19 @@ def test_findings_match_set_inclusion_for_every_predicate_on_a_cycle(tmp_path):
     path = tmp_path / "cycle.py"
     path.write_text("\n".join(lines) + "\n", encoding="utf-8")
     assert causes(check(find_model(str(path)))) == expected
+
+
+@pytest.mark.slow
+def test_always_of_a_predicate_is_vacuous_if_the_invariant_would_be():
+    def is_natural(m):
+        return m.n >= 0
+
+    class Trivial(Stairs):
+        typed = always(is_natural)
+
+    class Real(Stairs):
+        bounded = always(fits)
+
+    assert causes(check(Trivial)) == {"typed": "types"}
+    assert check(Trivial).exit_code == 10
+    assert check(Real)
