@@ -19,7 +19,7 @@ from quorate.language.loading.finder import find_model
 pytestmark = [pytest.mark.never_sampled, pytest.mark.slow_after_first]
 
 MODEL = """\
-import itertools
+import collections, functools, itertools, operator
 from collections import Counter
 from quorate import *
 
@@ -163,6 +163,22 @@ def test_code_that_depends_on_the_order_has_every_outcome(model, body):
     assert outcomes(instance) == expected
     with pytest.raises(NotCompiledError):
         ModelBuild(instance).system()
+
+
+@pytest.mark.parametrize(
+    "pick",
+    [
+        "functools.partial(min, key=lambda k: 0)(self.two)",
+        "functools.partial(list, self.two)()[0]",
+        "collections.deque(iterable=self.two)[0]",
+        "set.pop(set(self.two))",
+        "operator.iadd([], self.two)[0]",
+        "functools.reduce(operator.iconcat, [self.two], [])[0]",
+        "next(itertools.starmap(lambda a, b: a, [self.two]))",
+    ],
+)
+def test_an_indirect_call_has_every_outcome(model, pick):
+    assert outcomes(model(f"self.x = {pick}")) == {5, 6}
 
 
 @pytest.mark.parametrize("body", DEPENDENT)

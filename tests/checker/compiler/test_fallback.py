@@ -71,6 +71,8 @@ def model(tmp_path):
         "self.x = 2 if type(self.Ping(n)) is self.Ping else 3",
         "def best(key=None):\n    return max([2], key=key) if key else 3\nself.x = best(key=lambda k: k)",
         "def see(all):\n    self.busy[n] = True\n    self.x = 3 - all[n]\n    all[n] = False\nsee(self.busy)",
+        "todo = [False, False]\nself.x = 0\nwhile todo:\n    todo.pop()\n    self.x += 1",
+        "def error():\n    return str(self.x)\nself.x = 2 if error() else 3",
         "pick = max if self.x else min\nself.x = pick(2, 2)",
         "require(self.x == 0)\nself.flags[n] = False\nself.x = 2",
         "try:\n    self.x = [][0]\nexcept IndexError:\n    self.x = 2",
@@ -103,6 +105,11 @@ def test_only_the_refused_part_is_interpreted(model):
     ("body", "code"),
     [
         ("require(any(self.busy))", "Q306"),
+        ("require((self.x < 2, 'too large'))", "Q306"),
+        ("require(self.x < 2 or 'too large')", "Q306"),
+        ("require('ok' if self.x < 2 else 'too large')", "Q306"),
+        ("require([self.x < 2, self.x > 0])", "Q306"),
+        ("require([self.busy[k] for k in self.N])", "Q306"),
         ("require(self.role == 1)", "Q304"),
         ("def leads():\n    return self.role == 1\nrequire(leads())", "Q304"),
         ("leads = lambda role: role == Role.LEADER or Role.FOLLOWER", "Q306"),
@@ -141,6 +148,9 @@ def test_a_change_outside_the_state_is_found_through_another_name(model):
         ("def leads(role):\n    return role == role == 1\nrequire(leads(self.role))", "never equal"),
         ("def act(role):\n    match role:\n        case 1:\n            pass\nact(self.role)", "never equal"),
         ("is_idle = lambda phase: phase == 'idel'\nrequire(is_idle(self.phase))", "no value 'idel'"),
+        ("def small():\n    return self.x < 2, 'too large'\nif small():\n    pass", "always true"),
+        ("def small():\n    return str(self.x)\nassert small()", "always true"),
+        ("flags = [self.busy[k] for k in self.N]\nrequire(flags)", "pass it to all"),
         ("require(self.role.is_first())", "never equal"),
         ("self.x = next(k for k in islice(cycle([0]), 1, None) if k)", "10,000 times"),
         ("while self.x < 2:\n    pass", "10,000 times"),
@@ -151,6 +161,20 @@ def test_a_mistake_that_the_compiler_cannot_see_is_a_runtime_error(model, body, 
     verdict = check(model(body)).verdict
     assert isinstance(verdict, Violated)
     assert message in verdict.trace.fault.message
+
+
+@pytest.mark.slow_after_first
+@pytest.mark.parametrize("prefix", ["", "while False:\n    pass\n"], ids=["compiled", "CPython"])
+def test_a_property_may_return_a_sequence_of_the_state_but_no_list_of_conditions(tmp_path, prefix):
+    def verdict(name, result):
+        path = tmp_path / f"{name}.py"
+        body = textwrap.indent(f"{prefix}return {result}", " " * 8)
+        path.write_text(f"{MODEL}        self.x = 1\n    log = Seq(Bool(), 1, init=[False])\n")
+        path.write_text(f"{path.read_text()}    @invariant\n    def filled(self):\n{body}\n")
+        return check(find_model(str(path))).verdict
+
+    assert isinstance(verdict("state", "self.log"), Holds)
+    assert "pass it to all" in verdict("conditions", "[str(self.x) == '9'] * 2").trace.fault.message
 
 
 @pytest.mark.slow

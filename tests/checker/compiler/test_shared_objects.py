@@ -234,6 +234,13 @@ ENGINES = pytest.mark.parametrize("interpreted", [(), (0,), (1,), (0, 1, 2)], id
         ("self.a = self.b = []", "self.a.append(1)"),
         # The guard reads the other copy, and disables the step.
         ("self.b = self.a", "self.a.append(1)\nrequire(self.b)"),
+        # A step undoes its change.
+        ("self.b = self.a", "self.a.append(1)\nself.counts[0] = len(self.b)\nself.a.pop()"),
+        ("self.b = self.a", "self.a.append(1)\nself.a.clear()"),
+        ("self.b = self.a", "heapq.heappush(self.a, 1)\nheapq.heappop(self.a)"),
+        ("self.sets[0] = self.sets[1]", "self.sets[1] |= {0}\nself.sets[1] -= {0}"),
+        ("self.totals = self.counts", "self.counts[0] = 1\nself.counts[0] = 0"),
+        ("self.current = self.jobs[0]", "job = self.current\njob.done = True\njob.done = False"),
         # A step moves the object before another changes it.
         ("self.b = self.a", "self.c, self.b = self.b, []", "self.c.append(1)"),
         ("self.b = self.a", "moved = self.b\nself.b = []\nself.c = moved", "self.c.append(1)"),

@@ -66,7 +66,7 @@ def advance(self, i):
     Entry(
         "Q306",
         "non-boolean condition",
-        "A node, record or plain enum member is always true in Python. Write an explicit comparison.",
+        "A node, record, plain enum member or literal tuple is always true in Python. Write an explicit comparison.",
         """\
 @action(i=Server)
 def advance(self, i):

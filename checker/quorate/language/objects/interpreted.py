@@ -12,7 +12,7 @@ from quorate.language.code_analysis.call_graph import function_tree, named_funct
 from quorate.language.objects.cells import Cell, SharedCells
 from quorate.language.objects.findings import ObjectEffects, SharedObjectError, combined
 from quorate.language.objects.shared_objects import sharing_errors
-from quorate.language.objects.sharing import ObjectHistory, shared_cells, walk_objects
+from quorate.language.objects.sharing import ACTIVE_HISTORY, ObjectHistory, shared_cells, walk_objects
 from quorate.language.objects.step import ObjectStep
 from quorate.language.source.locations import node_span
 from quorate.language.source.writes import written_variable
@@ -33,6 +33,7 @@ def run_step(action: Action, body: Body, view: Any, arguments: Mapping[str, Any]
     step = ObjectStep(view, is_lazy=True, history=history)
     pairs: list[tuple[Cell, Cell | None]] = []
     moves: list[tuple[Cell, Cell]] = []
+    token = ACTIVE_HISTORY.set(history)
     try:
         body(view, **step.arguments(action, arguments))
         try:
@@ -43,6 +44,7 @@ def run_step(action: Action, body: Body, view: Any, arguments: Mapping[str, Any]
             raise _located(fault, lambda: body(interpreter.restart(view), **arguments)) from None
         moves += history.moves(placed)
     finally:
+        ACTIVE_HISTORY.reset(token)
         # A change also counts if a guard then disables the step, since that guard may have read the other copy.
         changed = [*history.changed_cells(), *constants.restore_stored(step.objects)]
         _record(interpreter.model, action, pairs, changed, moves)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from contextvars import ContextVar
 from typing import Any
 
 from quorate.language.objects.builders import Entries
@@ -33,6 +34,7 @@ class ObjectHistory:
 
     def __init__(self) -> None:
         self._objects: dict[int, tuple[Cell, Any, Any]] = {}
+        self._changed: dict[int, Cell] = {}
 
     def note(self, cell: Cell, built: Any) -> None:
         """Record an object that has just been built from the state, and the objects in it."""
@@ -42,22 +44,39 @@ class ObjectHistory:
                 handle = _handle(item)
                 self._objects[id(handle)] = place, handle, _contents(handle)
 
-    def changed_cells(self) -> Iterator[Cell]:
-        """Yield the original cells of the objects that have changed in place."""
-        for cell, handle, contents in self._objects.values():
+    def changed_cells(self) -> list[Cell]:
+        """Return the original cells of the objects that have changed in place, now or at an earlier comparison."""
+        for key in list(self._objects):
+            self.compare(key)
+        return list(self._changed.values())
+
+    def compare(self, key: int) -> None:
+        """Record whether the object whose handle has this id differs from its first contents."""
+        if key in self._objects and key not in self._changed:
+            cell, handle, contents = self._objects[key]
             try:
                 now = _contents(handle)
             except ModelFault:
                 now = None
             # Comparing with a lazy map would read all its entries.
             if now is not contents and (isinstance(handle, Entries) or now != contents):
-                yield cell
+                self._changed[key] = cell
 
     def moves(self, placed: Iterable[tuple[Cell, Any]]) -> Iterator[tuple[Cell, Cell]]:
         """Yield the old and the new cell of each of the `placed` objects that is in another cell than at first."""
         for cell, item in placed:
             if (entry := self._objects.get(id(_handle(item)))) is not None and entry[0] != cell:
                 yield entry[0], cell
+
+
+ACTIVE_HISTORY: ContextVar[ObjectHistory | None] = ContextVar("ACTIVE_HISTORY", default=None)
+
+
+def before_write(item: Any) -> Any:
+    """Return an object that may be written next. That write may undo a change, which the end of the step would miss."""
+    if (history := ACTIVE_HISTORY.get()) is not None:
+        history.compare(id(_handle(item)))
+    return item
 
 
 def _handle(item: Any) -> Any:

@@ -230,7 +230,7 @@ class _RuntimeChecks(ast.NodeTransformer):
     def visit_Return(self, node: ast.Return) -> ast.AST:
         self.generic_visit(node)
         if self.is_predicate and self.function_depth == 1 and node.value is not None:
-            node.value = self._condition(node.value)
+            node.value = self._condition(node.value, "claim")
         return node
 
     def visit_While(self, node: ast.While) -> list[ast.stmt]:
@@ -255,7 +255,7 @@ class _RuntimeChecks(ast.NodeTransformer):
         self.generic_visit(node)
         match node:
             case ast.Call(ast.Name(name), [argument]) if name in TRUTH_TESTS:
-                node.args = [self._condition(argument)]
+                node.args = [self._condition(argument, "condition" if name == "bool" else "claim")]
             case ast.Call(ast.Name("super")):
                 pass
             case ast.Call(ast.Attribute(owner, "pop"), [], []):
@@ -288,7 +288,11 @@ class _RuntimeChecks(ast.NodeTransformer):
             case ast.AugAssign(_, operator):
                 hook = "iterated" if isinstance(operator, ast.Add) else "before_change"
                 node.value = call_hook(hook, node, node.value)
-            case ast.If() | ast.IfExp() | ast.Assert():
+            case ast.Attribute(ctx=ast.Store() | ast.Del()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
+                node.value = call_hook("before_write", node.value, node.value)
+            case ast.Assert():
+                node.test = self._condition(node.test, "claim")
+            case ast.If() | ast.IfExp():
                 node.test = self._condition(node.test)
             case ast.UnaryOp(ast.Not()):
                 node.operand = self._condition(node.operand)
@@ -297,10 +301,10 @@ class _RuntimeChecks(ast.NodeTransformer):
                 node.values = [*map(self._condition, tested), last]
         return node
 
-    def _condition(self, node: ast.expr) -> ast.expr:
+    def _condition(self, node: ast.expr, hook: str = "condition") -> ast.expr:
         # A parameter such as `key=None` may hold a function, and is tested to see whether it was passed.
         is_optional = isinstance(node, ast.Name) and node.id in self.optional
-        return node if is_optional else call_hook("condition", node, node)
+        return node if is_optional else call_hook(hook, node, node)
 
 
 def _optional_parameters(parameters: ast.arguments) -> set[str]:

@@ -9,13 +9,15 @@ import operator
 from collections import Counter, OrderedDict, deque
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, Set, ValuesView
 from itertools import combinations, combinations_with_replacement, permutations, product
-from types import BuiltinFunctionType, FunctionType, GeneratorType, MethodType, SimpleNamespace
+from types import BuiltinFunctionType, FunctionType, GeneratorType, MethodDescriptorType, MethodType, SimpleNamespace
 from typing import Any
 
 from quorate.host.step_polling import tick
 from quorate.language.objects import containers
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.declared_types import object_type
+from quorate.language.objects.sharing import ACTIVE_HISTORY
+from quorate.language.objects.sharing import before_write as before_write
 from quorate.language.placeholders.values import read_constant as read_constant
 from quorate.language.python_types import enum_classes
 from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
@@ -141,6 +143,13 @@ def callee(function: Any) -> Any:
     of the state as the Python object that it stands for."""
     if tick(function) is any or function is all:
         return functools.partial(_test_elements, function)
+    # An indirect call gets the treatment of the direct call that it stands for.
+    if type(function) is functools.partial:
+        return functools.partial(callee(function.func), *function.args, **function.keywords)
+    if isinstance(function, MethodDescriptorType):
+        return lambda owner, /, *arguments, **keywords: callee(function.__get__(owner))(*arguments, **keywords)
+    if function is itertools.starmap:
+        return lambda inner, groups: function(callee(inner), map(iterated, iterated(groups)))
     if function in ENDLESS_ITERATORS:
         return lambda *arguments, **keywords: _limited(_call_iterating(function, *arguments, **keywords), 0)
     if function in LONG_ITERATORS:
@@ -150,11 +159,13 @@ def callee(function: Any) -> Any:
         return lambda *arguments: function(*map(_in_ignored_order, arguments))
     if function is reversed:
         return lambda items: reversed(list(items) if isinstance(items, KeysView | ValuesView | ItemsView) else items)
+    if function is operator.iadd or function is operator.iconcat:
+        return lambda left, right: function(left, iterated(right) if isinstance(left, list | deque) else right)
     if function is type:
         return _type_of
     if function is isinstance:
         return _is_instance
-    owner = getattr(function, "__self__", None)
+    owner = before_write(getattr(function, "__self__", None))
     name = getattr(function, "__name__", None)
     if isinstance(owner, set) and name == "pop":
         return functools.partial(pop, owner)
@@ -188,6 +199,9 @@ def _in_ignored_order(value: Any) -> Any:
 def _call_iterating(function: Callable[..., Any], /, *arguments: Any, **keywords: Any) -> Any:
     if key := keywords.get("key"):
         key = keywords["key"] = callee(key)
+    # The keywords of `dict` and `update` name entries.
+    if function not in (dict, OrderedDict, Counter) and getattr(function, "__name__", "") != "update":
+        keywords |= {name: iterated(keywords[name]) for name in ("data", "iterable") if name in keywords}
     if function in (min, max) and len(arguments) > 1:
         # `max(a, b)` returns one of its arguments instead of iterating over them.
         return function(*arguments, **keywords)
@@ -200,7 +214,7 @@ def _call_iterating(function: Callable[..., Any], /, *arguments: Any, **keywords
         if function is sum and not keywords:
             return function(_polled(ascending(source)))
     # An argument may itself iterate, as in `map(list, groups)`.
-    passed = [callee(item) if callable(item) else item for item in arguments]
+    passed = [callee(item) if callable(item) else item for item in map(before_write, arguments)]
     iterables = ITERATED_ARGUMENTS.get(getattr(function, "__name__", ""), slice(None))
     passed[iterables] = map(iterated, passed[iterables])
     return function(*passed, **keywords)
@@ -213,6 +227,7 @@ def augment(target: Any, operand: Any, name: str) -> Any:
         message = f"{name} holds a part of the state, which Python would change in place only if it is a list or a set"
         raise ModelFault("type", f"{message}: call a method of {name}, or assign it a new value")
     before_change(None)
+    before_write(target)
     if isinstance(target, list):
         return list(operand) if isinstance(operand, SeqValue) else iterated(operand)
     return set(operand) if isinstance(target, set) and isinstance(operand, SetValue) else operand
@@ -225,12 +240,15 @@ def before_change(operand: Any) -> Any:
     """Return the operand of an operation that may change a set, and with that its order."""
     if (run := ACTIVE_RUN.get()) is not None:
         run.forget_changed_sets()
+    if isinstance(operand, Set) and (history := ACTIVE_HISTORY.get()) is not None:
+        # The left side of `-=` or `|=` is not known here.
+        history.changed_cells()
     return operand
 
 
 def pop(items: Any) -> Any:
     """Evaluate `items.pop()`, which picks any element of a Python set or of a `Set`."""
-    if not isinstance(tick(items), set | SetValue):
+    if not isinstance(before_write(tick(items)), set | SetValue):
         return items.pop()
     if not items:
         raise ModelFault("empty", "pop from an empty set")
@@ -281,7 +299,7 @@ def _collection_class_fault() -> ModelFault:
 def _test_elements(quantifier: Callable[[Any], bool], items: Any, /) -> bool:
     if isinstance(items, Mapping | ItemsView):
         raise ModelFault("type", f"{quantifier.__name__} over a map tests its keys: write .values()")
-    return quantifier(map(condition, _polled(ascending(items))))
+    return quantifier(map(claim, _polled(ascending(items))))
 
 
 def condition(value: Any) -> Any:
@@ -290,7 +308,18 @@ def condition(value: Any) -> Any:
         raise ModelFault("type", f"{value.__name__} is a function, so it is always true: call it")
     if isinstance(value, Iterator):
         raise ModelFault("type", "an iterator is always true: pass it to any, all or list")
+    if type(value) is tuple and value and type(value[0]) is bool and set(map(type, value)) <= {bool, str}:
+        raise ModelFault("type", "a tuple is always true: test the condition alone, or join several with `and`")
     return value
+
+
+def claim(value: Any) -> Any:
+    """Like `condition`, for a value that must be true. Only a branch or a loop may test a message or a work list."""
+    if type(value) is str and value:
+        raise ModelFault("type", f"the string {value!r} is always true: use a boolean")
+    if type(value) in (list, set) and set(map(type, value)) == {bool}:
+        raise ModelFault("type", "a collection of booleans is true even if they are false: pass it to all, any or len")
+    return condition(value)
 
 
 def equal(left: Any, right: Any) -> Any:
