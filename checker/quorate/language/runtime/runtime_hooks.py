@@ -160,7 +160,7 @@ def callee(function: Any) -> Any:
     if function is reversed:
         return lambda items: reversed(list(items) if isinstance(items, KeysView | ValuesView | ItemsView) else items)
     if function is operator.iadd or function is operator.iconcat:
-        return lambda left, right: function(left, iterated(right) if isinstance(left, list | deque) else right)
+        return _add_in_place
     if function is type:
         return _type_of
     if function is isinstance:
@@ -190,6 +190,11 @@ def _is_library_object(owner: Any) -> bool:
 def iterated(value: Any) -> Any:
     """Like `iterable`, for native code that iterates over a value."""
     return in_any_order(value) if is_unordered(value) else _polled(value)
+
+
+def _add_in_place(left: Any, right: Any, /) -> Any:
+    left += iterated(right) if isinstance(left, list | deque) else right
+    return left
 
 
 def _in_ignored_order(value: Any) -> Any:
