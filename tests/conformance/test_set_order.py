@@ -138,6 +138,7 @@ INDEPENDENT = [
     "self.x = min(self.four) + max(self.two) + sum(self.bag)",
     "self.x = sorted(self.four)[1]",
     "self.x = max(self.four, key=lambda k: (k % 2, -k))",
+    "self.x = max(self.net.of(self.Job), key=lambda m: m.k).k",
     "self.x = sorted(self.four, key=lambda k: (k % 2, k))[0]",
     "self.x = len([k for k in self.four if k > 1])",
     "self.x = sum(a * b for a, b in itertools.permutations(self.four, 2))",

@@ -240,7 +240,7 @@ class Log(Model):
 
     @action(a=N, b=N)
     def copy(self, a, b):
-        self.log[a] = self.log[b]
+        self.log[a] = list(self.log[b])
         self.count[a] = self.count[b]
 
     @invariant

@@ -10,6 +10,7 @@ import shutil
 from dataclasses import dataclass
 
 import pytest
+from git_projects import commit_project
 
 from quorate.data.errors import Exit
 
@@ -200,6 +201,8 @@ def copy_of(quorate, tmp_path_factory):
         if not folder.exists():
             with contextlib.chdir(root):
                 assert quorate("new", folder.name, "--like", protocol).code == Exit.HOLDS
+            with contextlib.chdir(folder):
+                commit_project()
         return folder
 
     return create

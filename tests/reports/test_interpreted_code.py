@@ -130,14 +130,14 @@ def test_a_suite_keeps_the_note_and_is_undecided_without_its_proof(quorate):
 
 
 @pytest.mark.slow
-def test_a_suite_warns_of_a_shared_object_although_it_reuses_the_search(quorate):
+def test_a_suite_refuses_a_shared_object_in_every_run(quorate):
     shared = COMPILED.replace("    owner = ", "    last = Option(Peer, init=None)\n    owner = ", 1).replace(
         "self.owner = c", "self.owner = c\n        self.last = self.peers[c]"
     )
     Path("quorate.toml").write_text(SUITE)
     Path("lock.py").write_text(shared)
     for _ in range(2):
-        assert "self.last and self.peers[...] can share an object" in unwrapped(quorate("test", "--update").out)
+        assert "one object in self.last and self.peers[...]" in unwrapped(quorate("test", "--update").out)
 
 
 @pytest.mark.slow

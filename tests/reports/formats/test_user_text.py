@@ -17,7 +17,7 @@ COUNTER = '''from quorate import Int, Model, action, invariant, require
 {separator}
 
 class Counter(Model):
-    a = Int(0, 3, init=0)
+    a = Int(0, 4, init=0)
     b = Int(0, 3, init=0)
 
     @action

@@ -57,20 +57,29 @@ class IterationOrder(ListUses):
         # If the quantifier does not stop early, it evaluates every element.
         if id(quantifier) in self._stops_at_violation:
             return False
-        if self.partiality.has_failing_node((loop.lets, loop.conditions, *inner)):
+        if self._may_raise((loop.lets, loop.conditions, *inner)):
             return True
         own_slots = {node.slot for node in walk_ir((loop, *inner)) if isinstance(node, ir.Loop | ir.Assign)}
         return not self._fails_uniformly(quantifier.element, own_slots)
 
     def _fails_uniformly(self, value: Any, slots: set[int]) -> bool:
         """Return True if an expression fails for all values of the locals in `slots`, or for none."""
-        if not self.partiality.has_failing_node(value) or slots.isdisjoint(locals_read(value)):
+        if not self._may_raise(value) or slots.isdisjoint(locals_read(value)):
             return True
         # These nodes always evaluate all their operands.
         is_strict = isinstance(value, tuple | ir.Operate | ir.Make | ir.Convert | ir.Field | ir.Index)
-        if not is_strict or id(value) in self.partiality.failing:
+        if not is_strict or self._raises(value):
             return False
         return all(self._fails_uniformly(operand, slots) for operand in child_nodes(value))
+
+    def _may_raise(self, code: Any) -> bool:
+        return any(map(self._raises, walk_ir(code)))
+
+    def _raises(self, node: Any) -> bool:
+        """Return True if an operation can fail in Python. An overflow cannot, so a quantifier may skip one."""
+        is_arithmetic = isinstance(node, ir.Operate) and node.operator in ("add", "sub", "mul")
+        is_sum = isinstance(node, ir.Fold) and node.kind == "sum"
+        return id(node) in self.partiality.failing and not is_arithmetic and not is_sum
 
     @functools.cached_property
     def _stops_at_violation(self) -> set[int]:

@@ -16,7 +16,7 @@ from quorate.compiler.ir_walk import child_nodes, locals_read, map_children, rea
 from quorate.compiler.lowering.loop_order import excluded_values
 from quorate.compiler.search_loops import assigned_slots
 from quorate.compiler.speculation_safety import always_fits, node_may_fail
-from quorate.language.types import EnumType, IntType, OptionType, RecordType, SeqType, SetType, UnionType
+from quorate.language.types import BagType, EnumType, IntType, OptionType, RecordType, SeqType, SetType, UnionType
 
 PathFact: TypeAlias = tuple[str, Any, Any]
 PathFacts: TypeAlias = frozenset[PathFact]
@@ -308,7 +308,7 @@ def _max_size(domain: ir.Domain) -> float:
             return max(0, stop.type.hi - start.type.lo)
         case ir.Elements(_, container) if isinstance(container.type, SeqType):
             return container.type.max_len
-        case ir.Elements(_, container) if isinstance(container.type, SetType):
+        case ir.Elements(_, container) if isinstance(container.type, SetType | BagType):
             return container.type.max_elements
     return math.inf
 

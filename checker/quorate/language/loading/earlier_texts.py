@@ -80,11 +80,8 @@ def members_by_origin(model: type[Model], *, shipped: bool) -> list[tuple[str, A
     for cls in user_classes(model):
         package = cls.__module__.partition(".")[0]
         for name, member in vars(cls).items():
-            function = method_function(member)
-            is_patched = function is not None and str(function.__module__).partition(".")[0] not in (
-                package,
-                *SHARED_PACKAGES,
-            )
+            origin = str((method_function(member) or cls).__module__)
+            is_patched = origin.partition(".")[0] not in (package, *SHARED_PACKAGES)
             if (is_shipped(cls) and not is_patched) == shipped:
                 members.append((name, member))
     return members

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import enum
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -24,6 +25,8 @@ from quorate.language.types import MapType, RecordType, SeqType, SetType, Type
 from quorate.language.types.python_classes import is_mutable_class
 
 DEEP_COPY = "deepcopy({})"
+SNAPSHOT_VARIABLE = re.compile(r"_\w+_argument\d+_")
+"""The generated variable with the argument of a waiting database statement, which is meant to be a copy."""
 
 
 def sharing_errors(model: Any) -> list[Diagnostic]:
@@ -39,6 +42,8 @@ def sharing_errors(model: Any) -> list[Diagnostic]:
     pairs = [shared for _, item in effects for shared in item.shared]
     # The copy of the outermost object must also separate the objects in it.
     for shared in sorted(pairs, key=lambda pair: len(pair.one)):
+        if any(cell and SNAPSHOT_VARIABLE.fullmatch(str(cell[0])) for cell in (shared.one, shared.other)):
+            continue
         places = _later_places(shared.one, moves) | _later_places(shared.other or shared.one, moves)
         uses = [(len(cell) > len(place), span) for place in places for cell, span in changes if _is_in(cell, place)]
         if uses:

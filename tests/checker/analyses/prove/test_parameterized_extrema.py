@@ -93,20 +93,17 @@ class Votes(Model):
     nodes = Param(2, minimum=1)
     N = Node(nodes)
     Vote = Message(src=N, bal=Int(0, 2), val=Int(0, 1))
-    adopted = Option(Vote, init=None)
+    adopted = Int(0, 2, init=0)
     network = Network(Vote)
 
     @action(n=N, bal=Int(0, 2), val=Int(0, 1))
     def vote(self, n, bal, val):
         self.network.send(self.Vote(src=n, bal=bal, val=val))
-        self.adopted = max((m for m in self.network.of(self.Vote) if m.bal > 0), key=lambda m: (m.bal, -m.val))
+        self.adopted = max((m for m in self.network.of(self.Vote) if m.bal > 0), key=lambda m: (m.bal, -m.val)).bal
 
     @invariant
     def adopted_is_the_best_vote(self):
-        return self.adopted is None or (
-            self.adopted in self.network
-            and all(m.val >= self.adopted.val for m in self.network.of(self.Vote) if m.bal >= self.adopted.bal)
-        )
+        return all(m.bal <= self.adopted for m in self.network.of(self.Vote))
 
 
 class TwoLogs(Model):

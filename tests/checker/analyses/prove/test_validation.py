@@ -366,7 +366,7 @@ class Copies(Nodes):
 
     @action
     def save(self):
-        self.saved = self.log
+        self.saved = list(self.log)
 
     @action(n=Nodes.N)
     def insert(self, n):
@@ -380,12 +380,12 @@ class Copies(Nodes):
 class Auction(Nodes):
     Bid = Record(bidder=Nodes.N, price=Int(0, 500), is_urgent=Bool())
     bids = Set(Bid, capacity=2, init=set())
-    winner = Option(Bid, init=None)
+    price = Int(0, 500, init=0)
 
     @action
     def close(self):
         require(self.bids)
-        self.winner = max(self.bids, key=lambda bid: bid.price)
+        self.price = max(self.bids, key=lambda bid: bid.price).price
 
 
 @pytest.mark.slow

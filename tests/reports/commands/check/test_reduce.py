@@ -125,7 +125,9 @@ def test_no_dead_cells_are_sought_after_the_time_limit(quorate, monkeypatch):
 
 
 @pytest.mark.slow
-def test_the_baseline_of_a_reduced_check_has_its_verdict_but_no_counts(quorate):
+def test_the_baseline_of_a_reduced_check_has_its_verdict_but_no_counts(quorate, monkeypatch):
+    # The model fails at larger sizes, whatever the edit.
+    monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
     Path("quorate.toml").write_text(SUITE)
     assert quorate("test", "--update").code == Exit.HOLDS
     baseline = Path("quorate.lock").read_text()
@@ -134,10 +136,10 @@ def test_the_baseline_of_a_reduced_check_has_its_verdict_but_no_counts(quorate):
     Path("pair.py").write_text(MODELS.replace("self.x < self.top", "self.x < self.top - 1"))
     # Without counts, only the code shows that an action which the property depends on has changed.
     changed = quorate("test")
-    assert (changed.code, "behavior changed" in changed.out) == (Exit.VACUOUS, False)
+    assert (changed.code, "behavior changed" in changed.out) == (Exit.INCONCLUSIVE, False)
     assert "the code of up_x changed" in changed.out
     Path("pair.py").write_text(MODELS.replace("self.y < self.top", "self.y < self.top - 1"))
-    assert quorate("test").code == Exit.HOLDS
+    assert "the code of up_y was edited" in quorate("test").out
     Path("pair.py").write_text(MODELS.replace("Param(3)", "Param(4)"))
     assert quorate("test").code == Exit.SAFETY
 

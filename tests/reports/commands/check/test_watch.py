@@ -12,7 +12,7 @@ from quorate import Int, Model, action, invariant, require
 from limits import MOST
 
 class Counter(Model):
-    x = Int(0, 3, init=0)
+    x = Int(0, 4, init=0)
 
     @action()
     def count(self):
