@@ -64,7 +64,7 @@ class Writer:
             f"{self.number(n)} {self.pick(['<=', '==', '>', '<'])} {self.number(n)}",
             f"{self.s}.done",
             f"any(x in {self.group(n)} and x in {self.group(n)} for x in {self.s}.N)",
-            f"len({self.s}.network) {self.pick(['==', '>'])} 0",
+            f"len({self.s}.network) {self.pick(['==', '>'])} 1",
         ]
         if n is not None:
             plain += [f"{n} in {self.group()}"] * 4 + [

@@ -111,7 +111,7 @@ class UnfairSend(Model):
     """Every saturated state has the message, so a search that takes unfair sends eagerly says that it holds."""
 
     Note = Message(is_urgent=Bool())
-    net = Network(Note)
+    net = Network(Note, loss=False)
     is_done = Bool(init=False)
 
     @action

@@ -7,7 +7,7 @@ import random
 import pytest
 from sample_sizes import scaled
 
-from quorate import Int, Map, Model, Node, Param, Record, Seq, Var, action, check, constraint, linearizable, require
+from quorate import Int, Map, Model, Node, Param, Record, Seq, Var, action, check, linearizable, require
 from quorate.data.verdict import Holds, Violated
 
 # -- the oracle: an event is (client, operation) or (client, "return", result)
@@ -170,10 +170,7 @@ class AllHistories(Model):
             self.return_write(c)
         else:
             self.return_cas(c, result == 1)
-
-    @constraint
-    def is_legal(self):
-        return self.has_linearization
+        require(self.has_linearization)
 
 
 class AllHistoriesInSlots(AllHistories):

@@ -15,7 +15,7 @@ class M(Model):
     N = Node(3)
     Ask = Message(src=N, dst=N, term=Int(0, 1))
     network = Network(Ask, {options})
-    term = Map(N, Int(0, 1), init=0)
+    term = Map(N, Int(0, 2), init=0)
     @action(s=N)
     def tell(self, s):
         require(self.term[s] == 0)

@@ -174,7 +174,7 @@ def test_an_init_that_depends_on_the_form_of_the_network_keeps_it(only, load, la
     update = "self.got[m.dst] + (m.number == 0 and self.got[m.dst] < 3)"
     invariant = "not any(self.got.values())" if "discard" in last else "True"
     result = check(load(counter(BAG, update, invariant, start)), strategy="auto", **QUICK)
-    assert (result.exit_code, methods(result)) == (Exit.SAFETY if "discard" in last else Exit.HOLDS, [None])
+    assert (result.exit_code, methods(result)) == (Exit.SAFETY if "discard" in last else Exit.VACUOUS, [None])
 
 
 def test_a_lossy_queue_replays_a_run_that_skips_a_message(only, load):
@@ -195,7 +195,7 @@ def test_no_edit_is_advised_that_a_network_with_a_parameter_rejects(only, load):
 
 def test_a_violation_that_only_a_smaller_size_has_does_not_count(only, load):
     only(SMALLER_SIZE)
-    model = load(counter(invariant="self.top == 3 or not any(self.got.values())"))
+    model = load(counter(invariant=f"{NOTHING_INVENTED} and (self.top == 3 or not any(self.got.values()))"))
     assert check(model, strategy="auto", **QUICK).exit_code == Exit.HOLDS
 
 

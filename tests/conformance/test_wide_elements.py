@@ -104,7 +104,7 @@ class Collections(Model):
 
     @invariant
     def few_of_each(self):
-        return all(self.pile.count(item) <= 3 for item in self.held)
+        return all(self.pile.count(item) <= 3 and item.far == FAR - item.low for item in self.held)
 
 
 class Neighbours(Model):

@@ -23,7 +23,7 @@ from quorate.data.reasons.symmetry import AsymmetryKind
 from quorate.language.types import Type
 
 
-class IterationOrder(ListUses):
+class OrderUses(ListUses):
     """The uses of the order of iterations in one action or property.
 
     `pools` has the slots of the lists that only serve as the argument of `itertools.combinations`.

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import enum
+import functools
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
@@ -36,17 +37,15 @@ def sharing_errors(model: Any) -> list[Diagnostic]:
     effects = [*findings.compiled.items(), *findings.observed.items()]
     # An `@init` method precedes every step that leaves an object shared.
     inits = {action.name for action in model._meta.actions if action.kind == "init"}
-    changes = [change for name, item in effects if name not in inits for change in item.changed]
-    moves = {move for name, item in effects if name not in inits for move in item.moved}
+    changes = tuple(dict.fromkeys(change for name, item in effects if name not in inits for change in item.changed))
+    moves = frozenset(move for name, item in effects if name not in inits for move in item.moved)
     errors: dict[Span, Diagnostic] = {}
-    pairs = [shared for _, item in effects for shared in item.shared]
+    pairs = dict.fromkeys(shared for _, item in effects for shared in item.shared)
     # The copy of the outermost object must also separate the objects in it.
     for shared in sorted(pairs, key=lambda pair: len(pair.one)):
         if any(cell and SNAPSHOT_VARIABLE.fullmatch(str(cell[0])) for cell in (shared.one, shared.other)):
             continue
-        places = _later_places(shared.one, moves) | _later_places(shared.other or shared.one, moves)
-        uses = [(len(cell) > len(place), span) for place in places for cell, span in changes if _is_in(cell, place)]
-        if uses:
+        if uses := [use for cell in (shared.one, shared.other) if cell for use in _changes_of(cell, changes, moves)]:
             is_deep, change = min(uses, key=lambda use: (not use[0], use[1].path, use[1].line))
             use = f"{_line(change, shared.span)} changes it in place"
         elif _has_identity(variables, shared.one) and (test := next(_identity_tests(model), None)):
@@ -55,6 +54,16 @@ def sharing_errors(model: Any) -> list[Diagnostic]:
             continue
         errors.setdefault(shared.span, _sharing_error(variables, shared, use, is_deep=is_deep))
     return list(errors.values())
+
+
+# Each property that a proof compiles repeats these questions.
+@functools.lru_cache(maxsize=256)
+def _changes_of(
+    start: Cell, changes: tuple[tuple[Cell, Span], ...], moves: frozenset[tuple[Cell, Cell]]
+) -> list[tuple[bool, Span]]:
+    """Return the writes that may change the object in `start`, each with True if it changes only a part of it."""
+    places = _later_places(start, moves)
+    return [(len(cell) > len(place), span) for place in places for cell, span in changes if _is_in(cell, place)]
 
 
 def _is_in(cell: Cell, outer: Cell) -> bool:

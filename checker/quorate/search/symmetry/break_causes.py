@@ -9,7 +9,7 @@ import dataclasses
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
-from quorate.compiler.lowering.iteration_order import IterationOrder
+from quorate.compiler.lowering.iteration_order import OrderUses
 from quorate.compiler.lowering.partial_expressions import PartialityAnalysis
 from quorate.compiler.lowering.shared_reads import find_shared_read
 from quorate.data.reasons.symmetry import SymmetryBreak
@@ -26,7 +26,7 @@ def refine_break(asymmetry: SymmetryBreak, node: NodeType, part: ModelPart, syst
         return _with_rival_lines(asymmetry, cause, part, system)
     if asymmetry.how != "lists in order" or not isinstance(cause, ir.Fold):
         return asymmetry
-    order = IterationOrder(part, system.variables)
+    order = OrderUses(part, system.variables)
     observers = list(order.order_observers(cause))
     if all(isinstance(observer, ir.Index) for observer in observers):
         # `min` and `max` with a key compile to the first element of a list of the ties.
