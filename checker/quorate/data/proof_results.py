@@ -40,13 +40,15 @@ class ProofBound:
 @dataclass(frozen=True)
 class PossibleFailure:
     """A failure of an action that a proof does not exclude. `kind` is as in `Fault`, or "unknown". `variable` names a
-    collection whose capacity the proof does not encode. `in_history` is true if a history update is what may fail."""
+    collection whose capacity the proof does not encode. `in_history` is true if a history update is what may fail.
+    `is_at_limit` is true if z3 gave up at its limit on a failure of this action."""
 
     action: str
     kind: str
     span: Span | None = None
     variable: str | None = None
     in_history: bool = False
+    is_at_limit: bool = field(default=False, compare=False)
 
 
 @dataclass(frozen=True)
@@ -111,6 +113,8 @@ class ProofResult(Renderable):
     false_elsewhere: FalseElsewhere | None = None
     only_at: tuple[tuple[str, int], ...] = ()
     """The parameters that a parameterized proof was meant to cover, but covers only at these values."""
+    obstacles: Mapping[str, ProofGap | Diagnostic] = field(default_factory=dict)
+    """For each parameter whose other values were tried in vain, the first failure of the last such attempt."""
     cut_short: tuple[str, ...] = ()
     """The steps after the induction that Ctrl-C or the time limit ended or prevented."""
     warnings: tuple[Diagnostic, ...] = ()

@@ -21,6 +21,7 @@ from quorate.data.reasons.unproved import (
     NoTimeLeft,
     NotInductive,
     OtherStepNotInductive,
+    PossibleCti,
     QuerySkipped,
 )
 from quorate.data.results import PropertyResult
@@ -33,6 +34,8 @@ from quorate.search.initial_states import holds_in_initial_state
 
 REPORT_SECONDS = 2.0
 MAX_INITIAL = 100_000
+RETRY_FACTOR = 5
+"""The factor by which the query time, and with it z3's step limit, rises for a retry."""
 PRESERVATION_STATUS = {"yes": "preserved", "no": "broken", "unknown": "unknown"}
 
 
@@ -70,6 +73,8 @@ class Prover:
         self.gaps: dict[int, ProofGap] = {}
         """The obligation at which each property failed in the latest Houdini run, in order of failure."""
         self.seconds: dict[int, float] = dict.fromkeys(self.indices, 0.0)
+        self.retried_kinds: set[str] = set()
+        """The kinds of query that may still be retried at a higher limit."""
         self._next_report = time.perf_counter() + REPORT_SECONDS
         numbers = {prop.name: number for number, prop in enumerate(self.properties)}
         self.uses = [{numbers[name] for name in prop.used_names if name in numbers} for prop in self.properties]
@@ -205,6 +210,20 @@ class Prover:
 
     def _answer_beyond_uses(self, pool: SolverPool, queries: Sequence[Query]) -> Iterator[tuple[Query, QueryAnswer]]:
         return pool.answers(queries, self.stopped)
+
+    def retry_at_limit(self, query: Query, answer: QueryAnswer, ask: Callable[[Query], QueryAnswer]) -> QueryAnswer:
+        """Return `answer`, or if z3 gave up at its limit, a better one that `ask` gives at a higher limit.
+
+        A retry that fails is slow, and the proof is then lost or weakened anyway, so it is the last of its kind.
+        """
+        if not answer.is_at_limit or query.kind not in self.retried_kinds or self.stopped():
+            return answer
+        retry = ask(dataclasses.replace(query, seconds=query.seconds * RETRY_FACTOR, is_retry=True))
+        if retry.status != "yes":
+            self.retried_kinds.remove(query.kind)
+        has_fewer_sites = bool(retry.sites) and set(retry.sites) < set(answer.sites)
+        is_better = retry.status == "yes" or has_fewer_sites or isinstance(retry.why, PossibleCti)
+        return dataclasses.replace(retry if is_better else answer, seconds=answer.seconds + retry.seconds)
 
     def restrict_to_uses(self, query: Query) -> Query:
         """Keep only the goal and its `uses` as hypotheses. None is added, so a dropped lemma is never assumed."""

@@ -69,6 +69,8 @@ class Query:
     """Further hypotheses for a step that the others did not prove, which the solver adds one at a time."""
     may_be_implied: bool = True
     """False if the solver has already failed to derive the goal of a step from the hypotheses in the same state."""
+    is_retry: bool = False
+    """True for a second try at a higher limit, in which the solver runs each strategy of a step only once."""
 
     @property
     def effort(self) -> float:
@@ -102,6 +104,11 @@ class QueryAnswer:
     """True if the goal follows from the `core` within one state, which says nothing about the step."""
     is_not_implied: bool = False
     """True if the solver failed to show such an implication, and would fail again."""
+
+    @property
+    def is_at_limit(self) -> bool:
+        """True if z3 gave up at the query's step limit or time limit."""
+        return isinstance(self.why, StepLimitReached | QueryTimedOut)
 
     @property
     def would_repeat(self) -> bool:

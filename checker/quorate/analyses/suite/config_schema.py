@@ -16,13 +16,20 @@ VERDICTS = ("holds", "holds within bounds", "proved", SAMPLED, "violated", "vacu
 PASSING_VERDICTS = (None, "holds", "holds within bounds", "proved", SAMPLED)
 """The expectations of a check that must pass. None accepts any of the others."""
 SIMULATION_VERDICTS = (SAMPLED, "violated", "vacuous")
-SIMULATION_KEYS = ("walks", "seed")
+ENGINE_OF_KEY = {"walks": "simulate", "seed": "simulate", "query_time": "prove"}
+"""The keys that only one engine accepts."""
 MAX_SEED, MAX_WALK_STEPS = 999_999_999, 1_000_000
 """The limits of `quorate simulate`, which must be able to reproduce a check."""
 SIZES = ("tiny", "small", "medium", "big")
 PIN_KEYS = ("distinct", "generated", "depth", "terminal", "cut", "steps")
 """The counts for which a check can require an exact value. `steps` is the length of the counterexample."""
-LIMITS = {"max_states": parse_count, "max_depth": parse_count, "max_time": parse_seconds, "max_memory": parse_bytes}
+LIMITS = {
+    "max_states": parse_count,
+    "max_depth": parse_count,
+    "max_time": parse_seconds,
+    "max_memory": parse_bytes,
+    "query_time": parse_seconds,
+}
 ValueParser = Callable[[Any, str], Any]
 """A function of a TOML value and its location that returns the parsed value, or None if its type is wrong."""
 
@@ -44,7 +51,7 @@ def reject_ignored_keys(settings: Mapping[str, Any], mode: str, location: str) -
     Ignoring the key silently would let the user believe that it is checked.
     """
     for key in settings:
-        if key in IGNORED_KEYS.get(mode, ()) or (key in SIMULATION_KEYS and mode != "simulate"):
+        if key in IGNORED_KEYS.get(mode, ()) or ENGINE_OF_KEY.get(key, mode) != mode:
             raise UsageError(f"{location}: {key} has no effect with {mode}", hint=f"remove {key}")
         if key in VIOLATION_KEYS and settings.get("verdict") != "violated":
             raise UsageError(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from quorate.analyses.prove.defaults import free_parameters
+from quorate.analyses.prove.defaults import QUERY_SECONDS, free_parameters
 from quorate.analyses.prove.prove import prove_with_defaults
 from quorate.analyses.suite.checks import ProofCheck
 from quorate.analyses.suite.outcome import CheckOutcome, build_outcome
@@ -43,6 +43,7 @@ def run_proof(
             infers_lemmas=check.infers_lemmas,
             properties=check.properties or None,
             max_time=check.limits.get("max_time"),
+            query_time=check.limits.get("query_time", QUERY_SECONDS),
             workers=workers,
             on_progress=on_progress,
             interrupted=interrupted,

@@ -161,7 +161,7 @@ def describe_reason(reason: UnprovedReason) -> str:
         case QueryTimedOut():
             return "a solver query timed out"
         case StepLimitReached():
-            return "z3 reached its step limit, which --query-time raises"
+            return "z3 gave up at its step limit"
         case VacuityUndecided():
             return "the vacuity check was cut short, and had found no step that leaves an initial state"
         case BackgroundProofTimedOut():

@@ -18,7 +18,7 @@ from quorate.analyses.suite.vacuity import VacuousInvariant
 from quorate.data.nouns import pluralize
 from quorate.data.reasons.advice import BigChecksSkipped, describe_note
 from quorate.execution.trace_files.trace_file import trace_to_data
-from quorate_reports.commands.prove.assumptions import proof_remarks
+from quorate_reports.commands.prove.assumptions import failure_lines, obstacle_lines, proof_remarks
 from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.commands.suite.headline import format_suite_headline, headline_style
 from quorate_reports.commands.suite.losses import describe_losses, loss_entries
@@ -112,6 +112,9 @@ def _proof_notes(outcome: CheckOutcome, *, verbose: bool) -> Iterator[str]:
     # A lost proof names its cause with the failure.
     if outcome.proof.mistranslation is not None and not outcome.is_lost_proof:
         yield describe_mistranslation(outcome.proof.mistranslation)
+    if outcome.lost or outcome.accepted or outcome.is_lost_proof:
+        yield from failure_lines(outcome.proof)
+    yield from obstacle_lines(outcome.proof)
     # The reader of a shipped suite cannot edit its `uses`.
     yield from proof_remarks(outcome.proof, with_uses=outcome.check.origin.has_baseline, verbose=verbose)
 

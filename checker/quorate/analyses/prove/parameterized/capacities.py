@@ -5,7 +5,7 @@ The encoding treats most collections as unbounded, so capacities are a separate 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from quorate.analyses.prove.parameterized.network_limits import grows_with_late
@@ -87,9 +87,10 @@ def _has_capacity(kind: Type) -> bool:
 
 
 def overflow_conditions(
-    theory: ModelTheory, model: Model, system: ir.System, growths: Iterable[CapacityCheck], variable: str
-) -> Iterator[BoolTerm]:
+    theory: ModelTheory, model: Model, system: ir.System, growths: Sequence[CapacityCheck], variable: str
+) -> Iterator[tuple[BoolTerm, int | None]]:
     """Yield conditions of which one holds if a step exceeds a capacity in `variable`, or in a record that it builds.
+    Each comes with its site, if it has one.
 
     Messages are checked where they are built, so the check of a `send` need not look into them.
     """
@@ -110,7 +111,14 @@ def overflow_conditions(
             continue
         condition = and_(growth.reached, exceeded)
         if condition is not False:
-            yield exists(free_variables(condition), condition)
+            yield exists(free_variables(condition), condition), _nearest_site(node, growths)
+
+
+def _nearest_site(node: ir.Store | ir.Update | ir.Make, growths: Sequence[CapacityCheck]) -> int | None:
+    """Return a site in the statement that contains `node`, because an assignment and a record have none themselves."""
+    statements = (growth.node for growth in growths if any(part is node for part in walk_ir(growth.node)))
+    parts = (part for statement in statements for part in walk_ir(statement))
+    return next((site for part in parts if (site := getattr(part, "site", None)) is not None), None)
 
 
 def _exceeds_in_write(

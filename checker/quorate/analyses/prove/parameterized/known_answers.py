@@ -120,7 +120,7 @@ class ReusingPool:
 
     def _question(self, query: Query) -> str:
         goal = self._goals[query.goal] if query.goal >= 0 else ""
-        return f"{query.kind} {goal} {query.seconds} {query.is_exact}"
+        return f"{query.kind} {goal} {query.seconds} {query.is_exact} {query.is_retry}"
 
     def _whole_question(self, query: Query) -> str:
         hypotheses = [(self._digests.properties[n], n > query.goal) for n in (*query.hypotheses, *query.spare)]
