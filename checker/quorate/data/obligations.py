@@ -49,6 +49,15 @@ class FailedObligation:
     bypass: BypassedUpdate | None = None
 
 
+@dataclass(frozen=True, order=True)
+class LineEdit:
+    """The new `text` of a line of the file at `path`."""
+
+    path: str
+    line: int
+    text: str
+
+
 @dataclass(frozen=True)
 class Diagnosis:
     """The obligations that cause a proof to fail. Unless `is_complete`, time ran out and there may be more."""
@@ -57,6 +66,8 @@ class Diagnosis:
     is_complete: bool = True
     error: str | None = None
     """The error that ended the diagnosis, which leaves the proof's verdict as it was."""
+    guards: tuple[LineEdit, ...] = ()
+    """The edits that add a guard to false lemmas. The proof has passed with all of them."""
 
 
 @dataclass(frozen=True)

@@ -51,7 +51,7 @@ def assemble_result(
 
 
 def result_without_proofs(build: ModelBuild, selection: GoalSelection, false_lemma: str) -> ProofResult:
-    """Return the result of a proof that is not attempted, because it uses a false lemma."""
+    """Return the result of a proof that is abandoned, because it needs a false lemma."""
     why = UsesFalseLemma(false_lemma)
     verdict = Inconclusive(why)
     goals = {

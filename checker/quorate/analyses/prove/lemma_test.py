@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from quorate.analyses.prove.bypassed_history import find_bypassed_update
+from quorate.analyses.prove.cti import holds_natively, replay_trace
 from quorate.analyses.prove.parameterized.small_instance_check import MAX_INSTANCE_STATES
 from quorate.analyses.prove.reachability import ReachableSet
 from quorate.compiler.build import ModelBuild
@@ -36,21 +37,43 @@ def is_untried(lemma: Property, model: Model) -> bool:
 
 
 def find_false_lemmas(build: ModelBuild, lemmas: Sequence[Property], deadline: Deadline) -> Iterator[FailedObligation]:
-    """Yield lemmas that a search of the first reachable states violates, each with a counterexample."""
+    """Yield the lemmas that a search of the first reachable states violates, each with a counterexample."""
     reducible = reducible_lemmas(build, lemmas)
-    if reducible:
-        # Where covering is needed, the exact search finds only the slips in a lemma that has never been proved.
-        lemmas = [lemma for lemma in lemmas if lemma.uses is None]
-    traces = list(_search_exactly(build, lemmas, deadline))
-    if not traces and (trace := find_violation_by_covering(build, reducible, deadline)) is not None:
-        traces.append(trace)
-    by_name = {lemma.name: lemma for lemma in (*lemmas, *reducible)}
-    for trace in traces:
-        lemma = by_name[str(trace.property)]
-        last_action = tuple(str(step.action) for step in trace.steps[1:][-1:])
-        bypass = find_bypassed_update(build.model, lemma, trace)
-        parameters = build.model._meta.parameter_values
-        yield FailedObligation(lemma.name, last_action, Finding.FALSE, lemma.doc, trace, parameters, bypass)
+    # Where covering is needed, the exact search finds only the slips in a lemma that has never been proved.
+    traces = list(_search_exactly(build, [lemma for lemma in lemmas if not reducible or lemma.uses is None], deadline))
+    remaining = {lemma.name: lemma for lemma in lemmas}
+    while True:
+        if not traces:
+            # A covering search ends at its first violation.
+            trace = find_violation_by_covering(build, [item for item in reducible if item.name in remaining], deadline)
+            if trace is None:
+                return
+            traces.append(trace)
+        found = [_false_lemma(build, remaining.pop(str(trace.property)), trace) for trace in traces]
+        yield from found
+        # These runs may also violate lemmas that no search has tested.
+        along = (violation_along(build, lemma, run) for lemma in remaining.values() for run in found)
+        traces = list({trace.property: trace for trace in along if trace is not None}.values())
+
+
+def _false_lemma(build: ModelBuild, lemma: Property, trace: Trace) -> FailedObligation:
+    last_action = tuple(str(step.action) for step in trace.steps[1:][-1:])
+    bypass = find_bypassed_update(build.model, lemma, trace)
+    parameters = build.model._meta.parameter_values
+    return FailedObligation(lemma.name, last_action, Finding.FALSE, lemma.doc, trace, parameters, bypass)
+
+
+def violation_along(build: ModelBuild, lemma: Property, run: FailedObligation) -> Trace | None:
+    """Return the shortest prefix of the counterexample to another lemma that violates the invariant `lemma`."""
+    assert run.trace is not None
+    given = build.model._meta.parameter_values
+    changed = {name: value for name, value in (run.parameters or {}).items() if given.get(name) != value}
+    model = build.with_parameters(changed).model if changed else build.model
+    states = [step.state for step in run.trace.steps]
+    for length, state in enumerate(states if lemma.kind == "invariant" else (), 1):
+        if not holds_natively(lemma, model._interpreter.at(model._interpreter.state_from_data(dict(state)))):
+            return replay_trace(model, lemma, None, states[:length])
+    return None
 
 
 def _search_exactly(build: ModelBuild, lemmas: Sequence[Property], deadline: Deadline) -> Iterator[Trace]:

@@ -35,7 +35,7 @@ class ProofOptions:
     tests_lemmas: bool = False
     """Whether a search tests the written lemmas before the first solver query."""
     stops_at_false_lemma: bool = False
-    """Whether to give up at once if the goals use a false lemma, and covering applies to the model."""
+    """Whether to skip the proof at one size if a required proof fails without a false lemma, and covering applies."""
     suggests_assumption: bool = True
 
 

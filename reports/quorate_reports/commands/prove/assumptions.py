@@ -61,6 +61,9 @@ def proof_remarks(result: ProofResult, *, with_uses: bool = True, verbose: bool 
         yield from map(str, result.incomplete_uses)
     if result.omits_losses and result.lemmas and with_uses:
         yield "Losses cannot affect the goals, so the lemmas are proved for a network that keeps every message"
+    for lemma in result.lemmas if result else ():
+        if isinstance(lemma.verdict, Violated):
+            yield f"The lemma {lemma.name} is false, and the proof does without it"
     if not isinstance(result.verdict, Violated) and (query := next(_queries_at_limit(result), None)):
         yield f"z3 gave up at its limit on {query}. {HIGHER_LIMIT}"
     yield from validation_remarks(result, verbose=verbose)

@@ -31,6 +31,10 @@ def write_diagnosis(page: TextPage, result: ProofResult) -> None:
     if not result.diagnosis.is_complete:
         page.blank()
         page.line("Time ran out, so other obligations may fail too.", indent=2)
+    if advice := guard_advice(result):
+        page.blank()
+        page.line(advice[0])
+        page.verbatim("\n".join(advice[1:]), indent=2)
     traced = next((obligation for obligation in obligations if obligation.trace is not None), None)
     if traced is not None and traced.trace is not None:
         kind = "Counterexample" if traced.finding is Finding.FALSE else "Counterexample to induction"
@@ -41,6 +45,12 @@ def write_diagnosis(page: TextPage, result: ProofResult) -> None:
     if all(item.name != obligations[0].property for item in result.properties):
         page.blank()
         page.line(f"To rerun one lemma, add `--only {printable(obligations[0].property)}`.")
+
+
+def guard_advice(result: ProofResult) -> list[str]:
+    """Return a heading and the edited lines with which the proof passes, or nothing."""
+    lines = [printable(f"{Path(edit.path).name}:{edit.line}: {edit.text.strip()}") for edit in result.diagnosis.guards]
+    return ["The proof passes if you guard the false lemmas. Replace these lines:", *lines] if lines else []
 
 
 def obligation_headline(obligation: FailedObligation) -> str:
@@ -72,7 +82,7 @@ def explain_obligation(obligation: FailedObligation, result: ProofResult) -> Ite
         case Finding.FALSE:
             assert obligation.trace is not None
             yield f"An execution of {pluralize(len(obligation.trace.steps) - 1, 'step')} violates it{size}."
-            if obligation.bypass is None and not is_goal:
+            if obligation.bypass is None and not is_goal and not result.diagnosis.guards:
                 yield "Either the protocol has a bug, or the lemma claims more than safety needs."
         case Finding.NOT_INDUCTIVE:
             yield (

@@ -61,7 +61,9 @@ def _reason(result: SuiteResult) -> str:
         case SuiteAnswer.BROKEN:
             return _describe_violations([outcome for outcome in failures if outcome.is_unexpected_violation])
         case SuiteAnswer.UNDECIDED if lemmas := [item for outcome in failures for item in outcome.false_lemmas]:
-            return f"no property was found violated, but a run violates the lemma {lemmas[0].property}"
+            names = list(dict.fromkeys(lemma.property for lemma in lemmas))
+            subject = "a run violates the lemma" if len(names) == 1 else "runs violate the lemmas"
+            return f"no property was found violated, but {subject} {join_names(names)}"
         case SuiteAnswer.UNDECIDED if not failures:
             return f"every verdict is as expected, but {result.unfinished or _describe_uncompared(result.uncompared)}"
         case SuiteAnswer.UNDECIDED:

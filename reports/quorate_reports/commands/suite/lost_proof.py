@@ -9,7 +9,12 @@ from quorate.data.errors import join_names
 from quorate.data.reasons.parameterized import LemmaUnproved, describe_proof_gap
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Proved
-from quorate_reports.commands.prove.diagnosis import describe_complete_search, explain_obligation, obligation_headline
+from quorate_reports.commands.prove.diagnosis import (
+    describe_complete_search,
+    explain_obligation,
+    guard_advice,
+    obligation_headline,
+)
 from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.text.step_labels import with_step_labels
 
@@ -37,7 +42,7 @@ def explain_lost_proof(outcome: CheckOutcome) -> list[str]:
             lines.append(f"{obligation_headline(obligation)}. {' '.join(explain_obligation(obligation, result))}")
         if len(obligations) > MAX_OBLIGATIONS:
             lines.append(f"and {len(obligations) - MAX_OBLIGATIONS} more")
-        return lines
+        return [*lines, *guard_advice(result)]
     # An obligation that only relies on an unproved lemma is a consequence, not a cause.
     gaps = [gap for gap in result.gaps or result.instance_gaps if not isinstance(gap, LemmaUnproved)]
     lines += [f"failed obligation: {describe_proof_gap(gap)}" for gap in gaps[:MAX_OBLIGATIONS]]

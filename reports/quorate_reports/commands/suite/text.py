@@ -21,6 +21,7 @@ from quorate.execution.trace_files.trace_model_lookup import trace_source
 from quorate.host.interrupt import AbortableStep, abort_if_overdue
 from quorate.host.optional_step import OptionalStep
 from quorate_reports.cli.save_trace import default_out_folder, try_save_report, try_save_traces
+from quorate_reports.commands.prove.diagnosis import guard_advice
 from quorate_reports.commands.suite.html import REPORT_FILENAME, render_suite_page
 from quorate_reports.commands.suite.lost_proof import obligation_traces
 from quorate_reports.commands.suite.report import SuiteReport, count_checks, list_findings
@@ -161,8 +162,9 @@ class SuiteTextWriter:
         check = outcome.check
         trace = outcome.counterexample
         page.line(("? ", WARN) if outcome.is_lost_proof else ("✗ ", BAD), printable(check.label), wraps=False)
+        edits = () if outcome.proof is None else guard_advice(outcome.proof)[1:]
         for finding in list_findings(outcome, with_differences=False):
-            page.line(printable(finding), indent=4)
+            page.line(printable(finding), indent=4, wraps=finding not in edits)
         if trace is None:
             self._write_differences(outcome.differences if self.verbose else outcome.changes.facts, "baseline: ")
         details = [line for line in (outcome.error or "").splitlines() if line not in outcome.problems]
@@ -174,10 +176,9 @@ class SuiteTextWriter:
             page.blank()
             write_trace(page, trace)
             page.blank()
-        for lemma in outcome.false_lemmas[:1] if with_trace else ():
-            assert lemma.trace is not None
+        for cause in obligation_traces(outcome)[:1] if with_trace else ():
             page.blank()
-            write_trace(page, lemma.trace)
+            write_trace(page, cause)
             page.blank()
         if outcome.check_to_add is not None:
             page.line("The suite misses this bug. Add this check:", indent=4)

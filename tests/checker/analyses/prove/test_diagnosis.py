@@ -285,3 +285,56 @@ def test_a_lemma_that_is_false_initially_names_no_action():
 
     obligation = only_obligation(quorate.prove(StartsLoaded, workers=1, generalize=False))
     assert (obligation.property, obligation.actions, obligation.finding) == ("armed_first", (), Finding.FALSE)
+
+
+@invariant
+def is_never_marked(m):
+    return not m.marked
+
+
+class Marks(Model):
+    """`mark` is never enabled, but no lemma says so."""
+
+    nodes = Param(4, minimum=1)
+    Peer = Node(nodes)
+    wanted = Set(Peer, init=set())
+    marked = Set(Peer, init=set())
+    is_broken = Bool(init=False)
+    lemmas = [is_never_marked]
+
+    @action(p=Peer)
+    def mark(self, p):
+        require(p in self.wanted)
+        self.marked.add(p)
+
+    @action
+    def inspect(self):
+        self.is_broken = len(self.marked) > 0
+
+    @invariant
+    def is_whole(self):
+        return not self.is_broken
+
+
+@pytest.mark.slow
+def test_a_counterexample_to_induction_has_the_smallest_size():
+    obligation = only_obligation(quorate.prove(Marks, unbounded=["nodes"], workers=1, generalize=False))
+    assert (obligation.finding, obligation.parameters) == (Finding.NOT_INDUCTIVE, {"nodes": 2})
+
+
+@pytest.mark.slow
+def test_a_small_counterexample_to_induction_hides_no_run_at_the_given_size():
+    class Crowd(Marks):
+        seen = Set(Marks.Peer, init=set())
+
+        @action(p=Marks.Peer)
+        def see(self, p):
+            self.seen.add(p)
+            if len(self.seen) > 2:
+                self.wanted.add(p)
+
+        def inspect(self):
+            self.is_broken = len(self.marked) > self.nodes - 1 and not self.seen
+
+    obligation = only_obligation(quorate.prove(Crowd, unbounded=["nodes"], workers=1, generalize=False))
+    assert (obligation.finding, obligation.parameters) == (Finding.FALSE, {"nodes": 4})

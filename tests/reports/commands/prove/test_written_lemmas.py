@@ -110,6 +110,7 @@ HANDLER = """
     def finish(self, m):
         w = m.dst"""
 SUITE = '[[check]]\nmodel = "workers.py"\nengine = "prove"\nverdict = "{verdict}"\n'
+ANY_SIZE = 'parameters = { workers = "any" }\n'
 ONE_IS_DONE = "len(self.done) < 2"
 
 
@@ -153,7 +154,18 @@ def test_a_false_lemma_hides_no_verdict(quorate, write_workers, command, edit, c
 )
 def test_fail_fast_stops_at_a_false_lemma_only_where_covering_applies(quorate, write_workers, finish, verdict, code):
     write_workers(finish, invariant=ONE_IS_DONE, verdict=verdict)
+    Path("quorate.toml").write_text(SUITE.format(verdict=verdict) + ANY_SIZE)
     assert quorate("test", "-x", "--workers", 1).code == code
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("parameters", ["", ANY_SIZE], ids=["default", "any"])
+def test_fail_fast_keeps_a_proof_that_does_without_its_false_lemma(quorate, write_workers, parameters):
+    write_workers(HANDLER)
+    Path("quorate.toml").write_text(SUITE.format(verdict="proved") + parameters)
+    outcome = quorate("test", "-x", "--workers", 1)
+    assert outcome.code == Exit.HOLDS
+    assert "The lemma nobody_is_done is false, and the proof does without it" in outcome.out
 
 
 def test_no_infer_excludes_find_lemmas(quorate):
