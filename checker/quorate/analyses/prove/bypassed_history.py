@@ -24,6 +24,7 @@ from quorate.language.history.effects import history_variables
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.source.locations import node_span
+from quorate.language.source.parse_cache import calls_super
 from quorate.language.source.writes import written_variable
 from quorate.language.state import State
 
@@ -81,9 +82,10 @@ def _hooks_of(model: Model, lemma: Property) -> Iterator[_Hook]:
     calls = CallGraph(cls, is_conservative=True)
     read = {node.attr for _, node in calls.nodes(lemma.functions) if isinstance(node, ast.Attribute)}
     # An action or `@init` method is a whole step, which another step cannot be expected to call.
+    # An override that adds history to an action is a hook, though.
     steps = {action.name for action in model._meta.actions}
     for function, tree in _methods(model):
-        if function.__name__ in steps:
+        if function.__name__ in steps and not calls_super(function):
             continue
         for name in sorted(history & read & set(map(written_variable, ast.walk(tree)))):
             written = {written_variable(node) for _, node in calls.nodes([function])}

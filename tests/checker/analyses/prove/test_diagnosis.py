@@ -161,6 +161,22 @@ def test_a_write_that_bypasses_a_history_update_is_located():
 
 
 @pytest.mark.slow
+def test_an_override_that_adds_history_to_an_action_is_named_as_bypassed():
+    class Plain(BypassesHook):
+        def set_level(self, level):
+            self.level = level
+
+    class Recorded(Plain):
+        def rise(self):
+            super().rise()
+            self.peak = max(self.peak, self.level)
+
+    bypass = only_obligation(quorate.prove(Recorded, workers=1, generalize=False)).bypass
+    assert (bypass.variable, bypass.history) == ("level", "peak")
+    assert bypass.hook == "rise"
+
+
+@pytest.mark.slow
 def test_a_true_lemma_without_support_is_not_inductive():
     class Jams(Launcher):
         is_jammed = Bool(init=False)

@@ -73,9 +73,22 @@ class Doors(Model):
         self.issued[g] = False
         self.mode[g] = Mode.IDLE
 
-    @invariant
+    @invariant(uses=[codes_are_issued])
     def no_intruder(self):
         return not self.has_intruder
+"""
+NETWORK = """\
+    Ping = Message(dst=Guest)
+    network = Network(Ping)
+
+    @action(g=Guest)
+    def ping(self, g):
+        self.network.send(self.Ping(g))
+
+    @receive(Ping)
+    def on_ping(self, m):
+        self.ask(m.dst)
+
 """
 PROVE = ("prove", "doors.py", "-p", "guests=any", "--no-infer", "--workers", 1)
 SUITE = '[[check]]\nmodel = "doors.py"\nengine = "prove"\nparameters = { guests = "any" }\n'
@@ -107,28 +120,12 @@ def test_the_printed_guards_restore_the_proof(quorate):
 
 
 def test_a_suite_prints_each_guard_on_one_line(quorate):
-    # Inference would supply the guarded lemmas of so small a model.
     Path("quorate.toml").write_text(SUITE)
     edit("    @action(g=Guest)\n    def expire", NETWORK + "    @action(g=Guest)\n    def expire")
     outcome = quorate("test", "-x", "--workers", 1)
     assert outcome.code == Exit.INCONCLUSIVE
     assert "if (m.has_key[g]) if m.mode[g] in (Mode.ASKING, Mode.ENTERING))" in outcome.out
     assert "lemmas keys_are_issued and codes_are_issued" in " ".join(outcome.out.split())
-
-
-NETWORK = """\
-    Ping = Message(dst=Guest)
-    network = Network(Ping)
-
-    @action(g=Guest)
-    def ping(self, g):
-        self.network.send(self.Ping(g))
-
-    @receive(Ping)
-    def on_ping(self, m):
-        self.ask(m.dst)
-
-"""
 
 
 def test_a_false_lemma_about_messages_is_reported_with_the_others(quorate):
