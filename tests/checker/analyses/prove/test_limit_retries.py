@@ -23,6 +23,7 @@ from quorate import (
     require,
     within,
 )
+from quorate.analyses.prove.diagnosis import small_sizes
 from quorate.analyses.prove.parameterized import prover
 from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver
 from quorate.analyses.prove.queries import QueryAnswer
@@ -159,6 +160,17 @@ def test_a_step_with_a_small_counterexample_is_not_retried(limit):
     assert not result.properties["is_quiet"].proof.for_any
     assert retries == []
     assert "gave up" not in report(result)
+
+
+def test_a_small_instance_with_a_large_encoding_does_not_delay_the_retry(limit, monkeypatch):
+    class Unsupported(Lock):
+        def acquire(self, c):
+            self.holders.add(c)
+
+    monkeypatch.setattr(small_sizes, "MAX_ENCODING_TERMS", 0)
+    retries = limit(lambda query: query.kind == "step", 5)
+    prove_for_any(Unsupported)
+    assert len(retries) == 1
 
 
 def test_a_failed_retry_is_the_last_and_names_its_action(limit):
