@@ -24,7 +24,7 @@ from quorate import (
     within,
 )
 from quorate.analyses.prove.diagnosis import small_sizes
-from quorate.analyses.prove.parameterized import prover
+from quorate.analyses.prove.parameterized import hypothesis_selection, prover
 from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver
 from quorate.analyses.prove.queries import QueryAnswer
 from quorate.analyses.prove.workers import InProcessPool
@@ -81,6 +81,8 @@ def limit(monkeypatch, tmp_path):
     """Return a function that makes z3 give up on some queries below a limit. It returns the list of retries."""
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     monkeypatch.setattr(prover, "open_solver_pool", lambda make, _: nullcontext(InProcessPool(make())))
+    # As in a large model, the instance at the given size refutes no step.
+    monkeypatch.setattr(hypothesis_selection, "MAX_ENCODING_TERMS", 0)
     refute = ParameterizedSolver._refute
 
     def set_limit(is_hard, needed_factor):
