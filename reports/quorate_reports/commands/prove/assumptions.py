@@ -95,7 +95,7 @@ def _queries_at_limit(result: ProofResult) -> Iterator[str]:
                 yield f"{name} after {action}"
             case InitiationUnproved(name, StepLimitReached() | QueryTimedOut()):
                 yield f"{name} in the base case"
-    for failure in result.possible_failures:
+    for failure in () if is_refuted and not result else result.possible_failures:
         if failure.is_at_limit:
             yield f"whether {failure.action} can fail{_location(failure.span)}"
 
