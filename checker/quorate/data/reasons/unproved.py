@@ -185,7 +185,7 @@ def describe_reason(reason: UnprovedReason) -> str:
         case DependsOnUnproved():
             return "the proof depends on an unproved invariant"
         case UsesFalseLemma(lemma):
-            return f"the proof uses the lemma {lemma}, which is false"
+            return f"the lemma {lemma} is false, and the proof fails without it"
         case BaseCaseFails():
             return "the base case fails: the property is violated in or shortly after an initial state"
         case ReachableFailure():
