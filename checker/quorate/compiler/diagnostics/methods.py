@@ -244,4 +244,25 @@ class CrashingPulse(with_faults(Pulse, crash=1)):
     pass
 """,
     ),
+    Entry(
+        "Q620",
+        "change that `@after_step` would miss",
+        "The method runs only for the node that takes the step, so its record would miss a change at another node. "
+        "Give that node a step of its own. Index the variable with the acting node itself, not with an equal value.",
+        """\
+class Handover(Model):
+    N = Node(2)
+    leads = Map(N, Bool(), init=False)
+    has_led = Map(N, Bool(), init=False)
+
+    @action(i=N, j=N)
+    def appoint(self, i, j):
+        self.leads[j] = True
+    #   ^^^^^^^^^^^^^
+
+    @after_step(i=N)
+    def record(self, i):
+        self.has_led[i] = self.has_led[i] or self.leads[i]
+""",
+    ),
 )

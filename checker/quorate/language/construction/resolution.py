@@ -10,6 +10,7 @@ from typing import Any
 from quorate.data.errors import DeclarationError, LoadError, ParameterError
 from quorate.language import versions
 from quorate.language.actions import Action, ActionDeclaration
+from quorate.language.after_step import with_after_steps
 from quorate.language.capacity_bounds import locate_capacity_bounds
 from quorate.language.code_analysis.overrides import rebind_fairness
 from quorate.language.collections import MissingCapacityError
@@ -114,6 +115,7 @@ def _resolve_actions(model: Any, resolver: Resolver) -> tuple[Action, ...]:
         if versions.find_version_misuse(action, implied) is not None:
             message = f"under loss=True, {action.name} is fair for each message, so its message cannot have a Version"
             raise error_at(type(model), "Q011", message, action.name, "use a bounded Int in the message")
+    resolved = with_after_steps(model, resolved)
     for rewrite in model._action_rewrites:
         resolved = rewrite(model, resolved)
     return resolved

@@ -8,6 +8,7 @@ from typing import Any
 
 from quorate.data.errors import Span
 from quorate.language.actions import Action
+from quorate.language.after_step import reject_unobserved_changes
 from quorate.language.code_analysis.call_graph import function_tree, named_functions
 from quorate.language.objects.cells import Cell, SharedCells
 from quorate.language.objects.findings import ObjectEffects, SharedObjectError, combined
@@ -50,6 +51,7 @@ def run_step(action: Action, body: Body, view: Any, arguments: Mapping[str, Any]
         _record(interpreter.model, action, pairs, changed, moves)
     step.close()
     view._working.update(changes)
+    reject_unobserved_changes(action, arguments, view)
 
 
 def _record(

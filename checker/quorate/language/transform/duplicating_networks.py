@@ -88,6 +88,8 @@ def _generate_twin(model: Any, name: str, network: str, method: str, messages: t
     received, *others = handler.arg_names
     definition = _twin.statements(NAME=name, M=received, ARGUMENTS=tuple(others), NETWORK=network, HANDLER=method)
     body = GeneratedModule(f"duplicates of {model.__name__}", {}).execute(definition)[name]
+    # The compiler inlines only the functions of a module, and `@after_step` calls this one.
+    body.__module__ = model.__module__
     message = Union(*messages) if len(messages) > 1 else messages[0]
     domains = {field: getattr(handler, field) for field in ("arguments", "contents", "drawn")}
     origin = (network, method, messages, handler.arg_names, domains)

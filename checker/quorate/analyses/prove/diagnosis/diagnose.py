@@ -11,9 +11,10 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 from quorate.analyses.prove.bypassed_history import find_bypassed_update
-from quorate.analyses.prove.diagnosis.small_sizes import SmallInstance, SmallSizes
+from quorate.analyses.prove.diagnosis.small_sizes import SmallSizes
 from quorate.analyses.prove.induction import FailedProof
 from quorate.analyses.prove.queries import Query, QueryAnswer
+from quorate.analyses.prove.small_instance import SmallInstance
 from quorate.compiler.build import ModelBuild
 from quorate.data.obligations import Diagnosis, FailedObligation, Finding
 from quorate.data.trace import Trace

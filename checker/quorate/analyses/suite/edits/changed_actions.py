@@ -98,7 +98,7 @@ class ChangedActions:
         self.general = [*proof_instances(_size_above(numbers), ())]
         # A parameter can be a threshold too, which the other parameters must exceed.
         for name in sorted({name for item in functions for name in item.new_parameters}):
-            self.general += proof_instances(_size_above([*numbers, new._meta.parameter_values[name]]), [name])
+            self.general += proof_instances(_size_above([*numbers, int(new._meta.parameter_values[name])]), [name])
         self.instances = [*instances, *self.general]
         chosen = instances if at_every_size else self._instances_for(instances)
         self.comparisons = self._compare(names, [*chosen, *self.general])

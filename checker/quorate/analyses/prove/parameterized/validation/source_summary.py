@@ -13,6 +13,7 @@ from quorate.compiler import ir
 from quorate.compiler.fingerprint import Fingerprinter
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import LoadError
+from quorate.language.after_step import STEP_NAME
 
 DIRECT_SYNTAX = (
     *(ast.FunctionDef, ast.arguments, ast.arg, ast.Return, ast.Assign, ast.AugAssign, ast.If, ast.For, ast.Assert),
@@ -54,7 +55,7 @@ def summarize_source(sources: Fingerprinter, subject: Subject, function: Callabl
     for dependency in closure.functions:
         with suppress(LoadError):  # The compiler did not need this source either.
             trees.append(sources.sources.function(dependency).tree)
-    helpers = {tree.name for tree in trees}
+    helpers = {STEP_NAME, *(tree.name for tree in trees)}
     nodes = (node for tree in trees for statement in tree.body for node in ast.walk(statement))
     is_lowered = any(_is_lowered(node, helpers | set(sources.model._meta.types)) for node in nodes)
     has_shared_code = is_lowered or any(_shared_control_flow(subject.code))

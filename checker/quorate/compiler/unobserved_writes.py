@@ -1,0 +1,76 @@
+"""Rejection of an action that changes what an `@after_step` method uses, at a node for which that does not run."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+from quorate.compiler import ir
+from quorate.compiler.compile_error import CompileError
+from quorate.compiler.ir_walk import walk_ir
+from quorate.data.errors import Span
+from quorate.language.actions import Action, AfterStep
+from quorate.language.types import MapType, SetType, Type
+
+UNOBSERVED_HINT = "keep the variable in a Map by node, and let each node change only its own entry"
+
+
+def unobserved_write_errors(
+    action: Action, lowered: ir.ActionIR, variables: Sequence[tuple[str, Type]], sites: Sequence[ir.Site], header: Span
+) -> Iterator[CompileError]:
+    """Yield an error for each such write. One that has no site is reported at the `header` of the action."""
+    for method in action.after_steps:
+        acting = _ActingNode(lowered, method)
+        for write in walk_ir(lowered.body):
+            if not isinstance(write, ir.Store | ir.Update):
+                continue
+            name, kind = variables[write.target.variable]
+            if name in method.watched and not acting.owns(write, kind):
+                keys = [step[1] for step in write.target.path if isinstance(step, tuple)]
+                places = [site for site in (*keys, getattr(write, "site", ir.NO_SITE)) if site != ir.NO_SITE]
+                span = sites[places[0]].span if places else header
+                yield CompileError("Q620", method.describe_miss(action.name, name), span, UNOBSERVED_HINT)
+
+
+class _ActingNode:
+    """The expressions of an action that always denote the node for which a method runs."""
+
+    def __init__(self, action: ir.ActionIR, method: AfterStep) -> None:
+        self.method = method
+        self.arguments = {choice.slot: choice.name for choice in action.choices}
+        self.assigned: dict[int, list[ir.Expr | None]] = defaultdict(list)
+        for node in walk_ir(action.body):
+            if isinstance(node, ir.Assign | ir.For | ir.Loop):
+                self.assigned[node.slot].append(node.value if isinstance(node, ir.Assign) else None)
+
+    def owns(self, write: ir.Store | ir.Update, kind: Type) -> bool:
+        """Return True if a write to a variable of type `kind` changes only this node's entry, or its membership."""
+        for step in write.target.path:
+            if not isinstance(kind, MapType) or isinstance(step, str):
+                return False
+            if kind.key_type == self.method.node_type:
+                return self._is_node(step[0])
+            kind = kind.value_type
+        if not isinstance(write, ir.Update) or not isinstance(kind, SetType) or kind.element != self.method.node_type:
+            return False
+        return write.operator in ("add", "discard") and self._is_node(write.arguments[0])
+
+    def _is_node(self, value: ir.Expr) -> bool:
+        return self._path(value, frozenset()) == self.method.node
+
+    def _path(self, value: ir.Expr | None, visited: frozenset[int]) -> tuple[str, ...] | None:
+        """Return the argument and the fields that an expression always equals, such as ("m", "dst"), or None."""
+        match value:
+            case ir.Convert(_, inner):
+                return self._path(inner, visited)
+            case ir.Field(_, record, name):
+                owner = self._path(record, visited)
+                return owner and (*owner, name)
+            case ir.Choose(_, _, then, otherwise):
+                paths = {self._path(then, visited), self._path(otherwise, visited)}
+            case ir.Local(_, slot) if slot not in visited:
+                paths = {self._path(source, visited | {slot}) for source in self.assigned[slot]}
+                paths |= {(self.arguments[slot],)} if slot in self.arguments else set()
+            case _:
+                return None
+        return paths.pop() if len(paths) == 1 else None
