@@ -51,6 +51,8 @@ typedef Server {
     unsigned role : 2 = FOLLOWER;
     unsigned commit_index : 2;
     unsigned votes : SERVERS;
+    unsigned won : 2;
+    unsigned committed : 4;
     byte next_index[SERVERS] = 1;
     byte match_index[SERVERS];
     byte inbox[(MESSAGES + 7) / 8]    /* the network: a bit for each message ever sent to this server */
@@ -244,6 +246,19 @@ inline on_append_reply() {
 
 /* -- The steps */
 
+/* Only a received message can change what a server has won or committed, apart from the term of a new election. */
+inline record() {
+    if
+    :: me.role == LEADER ->
+        me.won = me.current_term;
+        for (k : LENGTH(me.committed) + 1 .. me.commit_index) {
+            me.committed = END_AT(me.committed, k, TERM_AT(me.log, k))
+        }
+    :: me.role != LEADER && me.won < me.current_term -> me.won = 0
+    :: else
+    fi
+}
+
 inline receive() {
     message = choice;
     READ_FIELD(src, SERVERS - 1);
@@ -256,14 +271,15 @@ inline receive() {
     :: FIRST_VOTE_REPLY <= message && message < FIRST_APPEND_ENTRIES -> on_vote_reply()
     :: FIRST_APPEND_ENTRIES <= message && message < FIRST_APPEND_REPLY -> on_append_entries()
     :: else -> on_append_reply()
-    fi
+    fi;
+    record()
 }
 
 active [SERVERS] proctype server()
 {
     do
     :: d_step { RESTARTS -> restart() }
-    :: d_step { me.role != LEADER && me.current_term < MAX_TERM -> start_election() }
+    :: d_step { me.role != LEADER && me.current_term < MAX_TERM -> start_election(); record() }
     :: d_step { me.role == LEADER && LENGTH(me.log) < MAX_LOG -> client_request() }
     :: atomic {
         me.role == LEADER;
@@ -286,10 +302,10 @@ active [SERVERS] proctype server()
 /* -- The state invariants of Figure 3 */
 
 #define SHARE_PREFIX(index) (PREFIX(servers[i].log, index) == PREFIX(servers[j].log, index))
+#define HAS_COMMITTED(index) (PREFIX(servers[i].log, index) == PREFIX(servers[j].committed, index))
 
 inline election_safety() {
-    assert(i == j || servers[i].role != LEADER || servers[j].role != LEADER ||
-           servers[i].current_term != servers[j].current_term)
+    assert(i == j || servers[i].won == 0 || servers[i].won != servers[j].won)
 }
 
 inline log_matching() {
@@ -300,11 +316,11 @@ inline log_matching() {
 
 inline leader_completeness() {
     assert(servers[i].role != LEADER || servers[j].current_term > servers[i].current_term ||
-           SHARE_PREFIX(servers[j].commit_index))
+           HAS_COMMITTED(LENGTH(servers[j].committed)))
 }
 
 inline state_machine_safety() {
-    assert(SHARE_PREFIX(MIN(servers[i].commit_index, servers[j].commit_index)))
+    assert(HAS_COMMITTED(MIN(servers[i].commit_index, LENGTH(servers[j].committed))))
 }
 
 active proctype invariants()

@@ -33,7 +33,11 @@ LEFT_OUT = (
     *(f"jinja2/{name}.py" for name in ("constants", "ext", "meta", "nativetypes", "sandbox")),
     "quorate/compiler/diagnostics/errors_page.py",
     # Only native code compacts states, follows chains and runs the covering search.
-    *("quorate/codegen/native", "quorate/search/cover", "quorate_models/raft_paper", "quorate_invariants/raft_paper"),
+    *(
+        "quorate/codegen/native",
+        "quorate/search/cover",
+        "quorate_models/raft_paper",
+    ),
     *("quorate_models/paxos_paper", "quorate_models/gossip_paper"),
     "quorate/analyses/cover/",
     *(f"quorate/analyses/check/{name}" for name in ("auto/", "delivery.py", "size_advice.py")),

@@ -8,10 +8,9 @@ from pathlib import PurePosixPath
 
 import pytest
 
-from quorate import check, prove
+from quorate import Map, action, check, prove, require
 from quorate.data.errors import Exit
 from quorate.execution.trace_files.load_trace import read_trace
-from quorate_invariants.raft_paper_lemmas import LEMMAS as RELEASED_LEMMAS
 from quorate_models.raft_paper import RaftPaper, VotesForOutdatedLog
 from quorate_reports.commands.new.protocol_copy import protocol_files
 
@@ -60,7 +59,7 @@ class CountsStaleReplies(RaftPaper):
 def test_a_deep_bug_violates_a_lemma_in_a_short_run():
     result = prove(CountsStaleReplies)
     [obligation] = result.diagnosis.obligations
-    assert (result.exit_code, obligation.property) == (Exit.INCONCLUSIVE, "matches_were_held")
+    assert (result.exit_code, obligation.property) == (Exit.INCONCLUSIVE, "matches_are_of_this_term")
     assert obligation.trace.steps[-1].action == "on_append_reply"
     assert obligation.bypass is None
 
@@ -74,10 +73,10 @@ def test_a_copy_with_a_false_lemma_is_undecided_and_marks_the_edit(tmp_path):
     model = folder / "raft_paper/model.py"
     model.write_text(model.read_text().replace("LEADER or m.term < self.current_term[i]:", "LEADER:"))
     run(folder, "test", "-x", "--only", "proof*", code=Exit.INCONCLUSIVE)
-    [saved] = folder.glob("quorate-out/*/matches_were_held.trace.json")
+    [saved] = folder.glob("quorate-out/*/matches_are_of_this_term.trace.json")
     trace = read_trace(saved)
     assert trace.is_new_step(len(trace.steps) - 1)
-    assert saved.with_name("matches_were_held.svg").is_file()
+    assert saved.with_name("matches_are_of_this_term.svg").is_file()
 
 
 @pytest.mark.full
@@ -91,12 +90,74 @@ def test_an_optimization_of_a_handler_loses_no_claim(tmp_path):
     run(tmp_path / "mine", "test", "--update-behavior")
 
 
-def test_every_released_lemma_is_still_listed():
-    assert {lemma.name for lemma in RELEASED_LEMMAS} <= {lemma.name for lemma in RaftPaper._meta.model_lemmas()}
-
-
 @pytest.mark.full
-@pytest.mark.parametrize("names", [["log_matching"], [lemma.name for lemma in RELEASED_LEMMAS]], ids=["one", "lemmas"])
-def test_a_selection_is_proved_for_any_size(names, tmp_path):
-    report = run(tmp_path, "prove", "raft-paper", *(word for name in names for word in ("--only", name)))
+@pytest.mark.parametrize("name", ["log_matching", "one_winner_per_term"])
+def test_a_selection_is_proved_for_any_size(name, tmp_path):
+    report = run(tmp_path, "prove", "raft-paper", "--only", name)
     assert "proved for any number of servers" in " ".join(report.split()[:12])
+
+
+class StepsDown(RaftPaper):
+    @action(i=RaftPaper.Server)
+    def step_down(self, i):
+        """A leader becomes a follower, and wrongly clears its vote."""
+        require(self.role[i] == self.Role.LEADER)
+        self.role[i] = self.Role.FOLLOWER
+        self.voted_for[i] = None
+
+
+class CountsUnsyncedWrite(RaftPaper):
+    """A leader counts its own replica before the write is on disk."""
+
+    unsynced = Map(RaftPaper.Server, RaftPaper.Index, init=0)
+
+    def client_request(self, i, command):
+        super().client_request(i, command)
+        self.unsynced[i] += 1
+
+    def append_entries(self, i, j, count):
+        super().append_entries(i, j, count)
+        self.unsynced[i] = min(self.unsynced[i], len(self.log[i]) - self.commit_index[i])
+
+    def update_term(self, i, term):
+        if term > self.current_term[i]:
+            self.unsynced[i] = 0
+        super().update_term(i, term)
+
+    def restart(self, i):
+        super().restart(i)
+        self.log[i] = self.log[i][: len(self.log[i]) - self.unsynced[i]]
+        self.unsynced[i] = 0
+
+
+@pytest.mark.parametrize(
+    ("model", "name"),
+    [
+        (StepsDown(max_term=1, max_log=0), "election_safety"),
+        (CountsUnsyncedWrite(max_log=1), "leader_completeness"),
+        (CountsUnsyncedWrite(max_log=1), "state_machine_safety"),
+    ],
+)
+def test_no_restart_or_step_down_hides_a_violation(model, name):
+    check(model, properties=[name], strategy="cover").assert_violates(name)
+
+
+class ForgetsTerm(RaftPaper):
+    """A server restarts in term 0, and so leaves the term that it has won."""
+
+    def restart(self, i):
+        super().restart(i)
+        self.current_term[i] = 0
+        self.voted_for[i] = None
+
+
+@pytest.mark.parametrize(
+    ("model", "name"),
+    [
+        (ForgetsTerm(servers=2, max_term=1, max_log=0), "one_winner_per_term"),
+        (VotesForOutdatedLog(max_log=1, restarts=False), "leader_completeness_ever"),
+        (VotesForOutdatedLog(max_log=1, restarts=False), "state_machine_safety_ever"),
+    ],
+)
+def test_each_statement_over_the_whole_run_can_fail(model, name):
+    check(model, properties=[name], strategy="cover").assert_violates(name)

@@ -41,6 +41,7 @@ def release(request, tmp_path, monkeypatch):
             (tmp_path / member.name).write_bytes(archive.extractfile(member).read())
     monkeypatch.chdir(tmp_path / request.param)
     shutil.copy(STORED / "subclasses.py", ".")
+    monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
     # `PATCH` must not outlive its test.
     monkeypatch.setattr(RaftPaper, "may_commit", RaftPaper.may_commit)
     return request.param
@@ -111,11 +112,14 @@ def test_an_override_or_an_edit_is_refused(release, quorate, name, old, new):
 
 
 @pytest.mark.parametrize("has_git", [False, True])
-def test_an_unchanged_project_is_verified(release, has_git):
+def test_an_unchanged_project_loses_no_claim_and_passes_after_its_upgrade_step(release, has_git):
     if has_git:
         commit()
-    result = run_suite(workers=1, base="HEAD" if has_git else None).assert_verified()
-    assert (result.exit_code, result.notes) == (Exit.HOLDS, ())
+    result = run_suite(workers=1, only="Observed")
+    # The model has new records, so its states differ.
+    assert (result.exit_code, result.lost_claims, result.uncompared) == (Exit.VACUOUS, (), ())
+    run_suite(workers=1, update=True).assert_verified()
+    assert run_suite(workers=1).assert_verified().exit_code == Exit.HOLDS
 
 
 @pytest.mark.parametrize(
@@ -133,15 +137,14 @@ def test_an_unchanged_project_is_verified(release, has_git):
 )
 def test_an_edited_subclass_is_not_verified(release, old, new):
     edit("subclasses.py", old, new)
-    result = run_suite(workers=1, only="Observed")
-    assert not result.outcomes[0].differences
-    assert result.exit_code == Exit.INCONCLUSIVE
+    assert run_suite(workers=1, only="Observed").uncompared
 
 
 def test_an_edit_is_still_compared_with_git(release):
     commit()
     edit("subclasses.py", "self.voted_for[i] == i", "not self.voted_for[i] != i")
-    assert run_suite(workers=1, only="Observed").exit_code == Exit.HOLDS
+    result = run_suite(workers=1, only="Observed")
+    assert (result.lost_claims, result.uncompared) == ((), ())
 
 
 COUNTER = """

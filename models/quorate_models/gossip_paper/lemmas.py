@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
+from functools import reduce
+from operator import or_
 from typing import Any
 
 from quorate import Bound, Int, invariant, receive, require
 from quorate_models.gossip_paper.model import GossipPaper as AntiEntropy
 
 
-# If you add a message type that carries an entry, add it to this lemma and to `newest_wins`.
 @invariant(uses=["no_invented_value"])
 def messages_were_written(m: Any) -> bool:
     """A message carries only the initial entry, or one that a client wrote."""
-    in_requests = all(m.was_written(request.entry) for request in m.network.of(m.Request))
-    return in_requests and all(m.was_written(reply.entry) for reply in m.network.of(m.Reply))
+    return all(m.was_written(packet.entry) for packet in m.network if isinstance(packet, m.Carrier))
 
 
 def is_newest_or_older(m: Any, entry: Any) -> Any:
@@ -31,8 +31,9 @@ def newest_was_written(m: Any) -> bool:
 def newest_wins(m: Any) -> bool:
     """Every other entry, at a site or in a message, has a lower timestamp than the newest update."""
     at_sites = all(is_newest_or_older(m, m.value_of[s]) for s in m.Site)
-    in_requests = all(is_newest_or_older(m, request.entry) for request in m.network.of(m.Request))
-    return at_sites and in_requests and all(is_newest_or_older(m, reply.entry) for reply in m.network.of(m.Reply))
+    return at_sites and all(
+        is_newest_or_older(m, packet.entry) for packet in m.network if isinstance(packet, m.Carrier)
+    )
 
 
 @invariant(uses=[newest_was_written, newest_wins])
@@ -49,6 +50,9 @@ class GossipPaper(AntiEntropy):
     """
 
     max_losses = Bound(0, minimum=0, doc="messages that the network can lose without `fair_loss`")
+
+    # The lemmas cover every message type with a field `entry`, including those that an edit adds.
+    Carrier = reduce(or_, [kind for kind in AntiEntropy.Packet.options if "entry" in kind.fields])
 
     losses = Int(0, max_losses, init=0)
 

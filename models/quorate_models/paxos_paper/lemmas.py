@@ -11,9 +11,14 @@ from typing import Any
 from quorate import invariant
 
 
+def is_preparing(m: Any, p: Any) -> Any:
+    """Return whether a proposer is in phase 1. Only then do its `promises` and `highest` mean anything."""
+    return m.phase[p] == m.Phase.PREPARING
+
+
 def was_issued(m: Any, number: int, value: Any) -> Any:
     """Return whether a proposer has sent an accept request for this proposal."""
-    return m.Accept(number=number, value=value) in m.network
+    return any(request.number == number and request.value == value for request in m.network.of(m.Accept))
 
 
 def is_issued_below(m: Any, proposal: Any, limit: int) -> Any:
@@ -27,16 +32,14 @@ def is_issued_below(m: Any, proposal: Any, limit: int) -> Any:
 @invariant(uses=[])
 def numbers_are_owned(m: Any) -> bool:
     """A proposer prepares only its own numbers (2.5)."""
-    return all(
-        m.last_tried[p] > 0 and m.owns(p, m.last_tried[p]) for p in m.Proposer if m.phase[p] == m.Phase.PREPARING
-    )
+    return all(m.last_tried[p] > 0 and m.owns(p, m.last_tried[p]) for p in m.Proposer if is_preparing(m, p))
 
 
 @invariant(uses=[numbers_are_owned])
 def numbers_are_fresh(m: Any) -> bool:
     """A proposer has issued no number above its last one, and not the one that it is preparing (2.5)."""
     return all(
-        request.number < m.last_tried[p] or (request.number == m.last_tried[p] and m.phase[p] != m.Phase.PREPARING)
+        request.number < m.last_tried[p] or (request.number == m.last_tried[p] and not is_preparing(m, p))
         for request in m.network.of(m.Accept)
         for p in m.Proposer
         if m.owns(p, request.number)
@@ -61,6 +64,18 @@ def disks_are_current(m: Any) -> bool:
 
 
 @invariant(uses=[])
+def records_are_current(m: Any) -> bool:
+    """`accepted_by` has the proposal that an acceptor stores."""
+    return all(
+        a in m.accepted_by[m.accepted[a].number][m.accepted[a].value] for a in m.Acceptor if m.accepted[a] is not None
+    )
+
+
+# For a lemma that must know that a step records no proposal but the one that it accepts
+CURRENT = [disks_are_current, records_are_current]
+
+
+@invariant(uses=CURRENT)
 def accepted_was_issued(m: Any) -> bool:
     """An acceptor accepts only issued proposals."""
     return all(was_issued(m, n, v) for n in m.Number for v in m.Value for a in m.Acceptor if a in m.accepted_by[n][v])
@@ -86,7 +101,7 @@ def promises_are_kept(m: Any) -> bool:
     )
 
 
-@invariant(uses=[acceptors_remember, promises_are_kept])
+@invariant(uses=[*CURRENT, acceptors_remember, promises_are_kept])
 def promises_report_the_highest(m: Any) -> bool:
     """An acceptor accepts no number between the one that it reports and the one that it promises (2.2, 1b)."""
     return all(
@@ -104,17 +119,21 @@ def promises_report_the_highest(m: Any) -> bool:
 @invariant(uses=[disks_are_current, promises_are_kept])
 def counted_promises_hold(m: Any) -> bool:
     """A proposer counts only promises for its last number, and keeps a lower proposal or none (2.2, 2a)."""
-    return all(m.last_tried[p] <= m.promised[a] for p in m.Proposer for a in m.promises[p]) and all(
-        is_issued_below(m, m.highest[p], m.last_tried[p]) for p in m.Proposer
+    return all(
+        all(m.last_tried[p] <= m.promised[a] for a in m.promises[p])
+        and is_issued_below(m, m.highest[p], m.last_tried[p])
+        for p in m.Proposer
+        if is_preparing(m, p)
     )
 
 
-@invariant(uses=[counted_promises_hold, promises_report_the_highest])
+@invariant(uses=[*CURRENT, counted_promises_hold, promises_report_the_highest])
 def proposers_know_the_highest(m: Any) -> bool:
     """A proposer knows the highest lower proposal that the acceptors it has counted have accepted (2.2, P2c)."""
     return all(
         m.highest[p] is not None and n <= m.highest[p].number
         for p in m.Proposer
+        if is_preparing(m, p)
         for a in m.promises[p]
         for n in m.Number
         for v in m.Value
@@ -124,7 +143,7 @@ def proposers_know_the_highest(m: Any) -> bool:
 
 @invariant(
     uses=[
-        disks_are_current,
+        *CURRENT,
         one_value_per_number,
         accepted_was_issued,
         counted_promises_hold,
@@ -134,7 +153,7 @@ def proposers_know_the_highest(m: Any) -> bool:
 def proposals_are_safe(m: Any) -> bool:
     """Once a proposal is issued, no lower number has chosen or can choose another value (2.2, P2b)."""
     return all(
-        len({a for a in m.Acceptor if m.promised[a] <= n or a in m.accepted_by[n][v]}) < m.majority
+        not m.is_quorum({a for a in m.Acceptor if m.promised[a] <= n or a in m.accepted_by[n][v]})
         for request in m.network.of(m.Accept)
         for n in m.Number
         for v in m.Value
@@ -176,6 +195,7 @@ LEMMAS = [
     promises_are_kept,
     acceptors_remember,
     accepted_was_issued,
+    records_are_current,
     disks_are_current,
     one_value_per_number,
     numbers_are_fresh,

@@ -20,6 +20,7 @@ from quorate import (
     Record,
     Set,
     action,
+    after_step,
     invariant,
     milestone,
     reachable,
@@ -81,6 +82,10 @@ class PaxosPaper(Model):
 
     lemmas = LEMMAS
 
+    def is_quorum(self, group):
+        """Return whether a set of acceptors is a majority. The lemmas count in this way too."""
+        return len(group) >= self.majority
+
     # -- Phase 1
 
     @action(p=Proposer, n=Number)
@@ -131,7 +136,7 @@ class PaxosPaper(Model):
     @action(p=Proposer, value=Value)
     def propose(self, p, value):
         """With a majority of promises, a proposer issues the highest-numbered reported value, or any (2.2, 2a)."""
-        require(self.phase[p] == self.Phase.PREPARING and len(self.promises[p]) >= self.majority)
+        require(self.phase[p] == self.Phase.PREPARING and self.is_quorum(self.promises[p]))
         if self.highest[p] is None:
             self.proposed.add(value)
         else:
@@ -150,7 +155,6 @@ class PaxosPaper(Model):
     def accept(self, a, m):
         """Store a proposal, and send it to all learners (2.3)."""
         self.accepted[a] = self.Proposal(m.number, m.value)
-        self.accepted_by[m.number][m.value].add(a)
         self.save(a)
         self.network.send(self.Accepted(a, m.number, m.value))
 
@@ -160,7 +164,7 @@ class PaxosPaper(Model):
     def on_accepted(self, m, k):
         """A learner learns a value when a majority has accepted a single proposal (2.3)."""
         self.acceptances[k][m.number].add(m.src)
-        if len(self.acceptances[k][m.number]) >= self.majority:
+        if self.is_quorum(self.acceptances[k][m.number]):
             self.learned[k] = m.value
 
     # -- Restarts
@@ -184,10 +188,16 @@ class PaxosPaper(Model):
 
     # -- The safety requirements of section 2.1
 
+    @after_step(a=Acceptor)
+    def record(self, a):
+        """Record what acceptor a has accepted, whichever step did it."""
+        if self.accepted[a] is not None:
+            self.accepted_by[self.accepted[a].number][self.accepted[a].value].add(a)
+
     @milestone("{value} chosen in proposal {n}")
     def is_chosen(self, value):
         """Return whether a majority has accepted a single proposal with this value (2.2)."""
-        return any(len(self.accepted_by[n][value]) >= self.majority for n in self.Number)
+        return any(self.is_quorum(self.accepted_by[n][value]) for n in self.Number)
 
     def is_learned(self, value):
         """Return whether some learner has learned this value."""

@@ -1,75 +1,104 @@
 """The history variables of the proof of `raft-paper`. No step reads them, and a search omits them.
 
-Each override calls the method of Figure 2, and only records what it has done. If you rename or restructure one of those
-methods, adapt its override.
+They are recorded after each step, from the server's `current_term`, `voted_for`, `role`, `log` and `commit_index`. No
+action, helper or message is named here, so an edit of the protocol needs no edit of this file.
 """
 
 from __future__ import annotations
 
-from quorate import Bool, History, Map
+from quorate import Bool, History, Map, Seq, Set, checkpoint
 from quorate_models.raft_paper.lemmas import LEMMAS
 from quorate_models.raft_paper.model import RaftPaper as Figure2
 
-Server, Command, Term, Index = Figure2.Server, Figure2.Command, Figure2.Term, Figure2.Index
+Server, Term, Index, Entry = Figure2.Server, Figure2.Term, Figure2.Index, Figure2.Entry
 
 
 class RaftPaper(Figure2):
     """Figure 2 of the Raft paper: servers restart, and messages are delayed, reordered, duplicated or lost."""
 
-    # Positions in a log start at 0.
-    # The term log (the log of a term's winner): whether it exists, its length, and the term of each entry
-    won = History(Map(Term, Bool(), init=False))
+    # Positions in a log start at 0, and a term and a position identify an entry.
+    # A server's first vote in each term, and each term's first winner
+    vote = History(Map(Server, Map(Term, Server | None), init=None))
+    winner = History(Map(Term, Server | None, init=None))
+    # The term log (the log of a term's winner): its length, and the term of each entry
     length = History(Map(Term, Index, init=0))
     terms = History(Map(Term, Map(Index, Term), init=0))
-    # The command of the entry that a term's winner created at each position
-    created = History(Map(Term, Map(Index, Command | None), init=None))
+    # The entries of the term log
+    created = History(Map(Term, Map(Index, Entry | None), init=None))
     # For each server, a term whose term log starts with the server's log
     source = History(Map(Server, Term, init=0))
-    # How many entries of a term log a server stored while it was in that term
-    held = History(Map(Server, Map(Term, Index), init=0))
-    # How many entries a term's winner has committed, and the most that later elections still allow it to commit
+    # Whether a server held an entry while it was in the entry's term
+    held = History(Map(Server, Map(Term, Map(Index, Bool())), init=False))
+    # Whether a later term was won without an entry, which may not exist yet
+    lost = History(Map(Term, Map(Index, Bool()), init=False))
+    # How many entries a term's winner has committed, up to an entry of its own term
     counted = History(Map(Term, Index, init=0))
-    ceiling = History(Map(Term, Index, init=Figure2.max_log))
+    # The lowest term in which a leader has committed an entry, or 0
+    chosen_in = History(Map(Term, Map(Index, Term), init=0))
+    # For Figure 3: every term that was won, every entry that any server committed, and the lowest term in which one did
+    won_terms = History(Set(Term, init=set()))
+    ever_committed = History(Seq(Entry, Figure2.max_log, init=[]))
+    committed_in = History(Map(Index, Term, init=0))
 
     lemmas = LEMMAS
 
-    def count_vote(self, i, voter):
-        """Also record a first winner's log, and lower each earlier term's ceiling to the most that a voter held."""
-        super().count_vote(i, voter)
+    def record(self, i):
+        """Also record the history of the proof."""
         now = self.current_term[i]
-        if self.role[i] == self.Role.LEADER and not self.won[now]:
-            self.won[now] = True
+        if self.vote[i][now] is None:
+            self.vote[i][now] = self.voted_for[i]
+        for k in self.Index:
+            if self.has_entry(i, k, now):
+                self.held[i][now][k] = True
+        if self.role[i] == self.Role.LEADER:
+            self.record_leader(i, now)
+        if self.is_prefix(i, now):
             self.source[i] = now
-            self.length[now] = len(self.log[i])
-            self.held[i][now] = len(self.log[i])
-            for k in self.Index:
-                if k < len(self.log[i]):
-                    self.terms[now][k] = self.log[i][k].term
+        # The lemmas allow the records of Figure 3 to lag, so their updates are proved apart from the rest of the step.
+        checkpoint()
+        self.record_commits(i)
+        super().record(i)
+
+    def record_leader(self, i, now):
+        """Record a leader's election, its new entries and its commit."""
+        if self.winner[now] is None:
+            self.winner[now] = i
+            self.won_terms.add(now)
             for t in self.Term:
-                if t < now:
-                    self.ceiling[t] = min(self.ceiling[t], max(self.held[j][t] for j in self.votes[i]))
+                for k in self.Index:
+                    if t < now and not self.has_entry(i, k, t):
+                        self.lost[t][k] = True
+        known = self.length[now]
+        if known < len(self.log[i]):
+            self.length[now] = len(self.log[i])
+            for k in self.Index:
+                if known <= k < len(self.log[i]):
+                    self.terms[now][k] = self.log[i][k].term
+                    self.created[now][k] = self.log[i][k]
+        commit = self.commit_index[i]
+        if commit > 0 and self.has_entry(i, commit - 1, now):
+            self.counted[now] = max(self.counted[now], commit)
+            for t in self.Term:
+                for k in self.Index:
+                    if k < commit and self.has_entry(i, k, t) and not 0 < self.chosen_in[t][k] <= now:
+                        self.chosen_in[t][k] = now
 
-    def client_request(self, i, command):
-        """A leader appends a client's command to its log (5.3)."""
-        k = len(self.log[i])
-        super().client_request(i, command)
+    def record_commits(self, i):
+        """Record the entries that a server in any role regards as committed."""
         now = self.current_term[i]
-        self.terms[now][k] = now
-        self.created[now][k] = command
-        self.length[now] = k + 1
-        self.held[i][now] = k + 1
+        known, commit = len(self.ever_committed), min(self.commit_index[i], len(self.log[i]))
+        for k in self.Index:
+            if k < commit and (k >= known or (self.log[i][k] == self.ever_committed[k] and now < self.committed_in[k])):
+                self.committed_in[k] = now
+        if known < commit:
+            self.ever_committed += self.log[i][known:commit]
 
-    def append_new_entries(self, m):
-        """Also record that the follower stores the term log up to the request's last entry."""
-        super().append_new_entries(m)
-        i, last_new = m.dst, m.prev_log_index + len(m.entries)
-        self.held[i][m.term] = max(self.held[i][m.term], last_new)
-        if len(self.log[i]) == last_new:
-            self.source[i] = m.term
+    def has_entry(self, i, k, t):
+        """Return whether the log of server i has an entry of term t at position k."""
+        return k < len(self.log[i]) and self.log[i][k].term == t
 
-    def advance_commit_index(self, i):
-        """Also record how many entries the term's winner has committed by counting replicas."""
-        now, before = self.current_term[i], self.commit_index[i]
-        super().advance_commit_index(i)
-        if self.commit_index[i] > before:
-            self.counted[now] = max(self.counted[now], self.commit_index[i])
+    def is_prefix(self, i, t):
+        """Return whether the log of server i is a prefix of the term log of t."""
+        return len(self.log[i]) <= self.length[t] and all(
+            self.log[i][k].term == self.terms[t][k] for k in self.Index if k < len(self.log[i])
+        )

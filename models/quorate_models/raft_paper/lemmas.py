@@ -2,6 +2,9 @@
 
 They follow sections 5.2 to 5.4 of the Raft paper (Ongaro & Ousterhout, 2014), and read the variables of `history.py`.
 A *term log* is the log of a term's winner. Positions in a log start at 0.
+
+So that they survive edits, they name the roles that they concern, count only through `is_quorum`, and construct no
+message. Their `uses` also cover a step that wins, appends, commits and sends at once.
 """
 
 from __future__ import annotations
@@ -9,98 +12,105 @@ from __future__ import annotations
 from typing import Any
 
 from quorate import invariant
-from quorate_invariants.raft_paper_lemmas import (
-    counted_votes_were_cast,
-    is_candidate,
-    leaders_were_elected,
-    logs_match_logs,
-    one_vote_per_term,
-    one_winner_per_term,
-    requests_match_logs,
-    requests_match_requests,
-    sent_entries_were_created,
-    stored_entries_were_created,
-    votes_are_remembered,
-    winners_do_not_run_again,
-    winners_had_majorities,
-)
 from quorate_models.raft_paper.model import RaftPaper
+
+# -- Election Safety: each winner had a quorum, and two quorums share a server, which votes once per term.
+
+
+def is_candidate(m: Any, i: Any, t: int) -> Any:
+    """Return whether server i is a candidate in term t."""
+    return m.role[i] == m.Role.CANDIDATE and m.current_term[i] == t
 
 
 @invariant(uses=[])
-def won_terms_have_winners(m: Any) -> bool:
-    """A term is marked as won only if a server won it."""
-    return all(any(i in m.elected[t] for i in m.Server) for t in m.Term if m.won[t])
+def votes_are_remembered(m: Any) -> bool:
+    """A server remembers its vote until it moves to a higher term (5.2)."""
+    return all(
+        m.vote[j][m.current_term[j]] == m.voted_for[j]
+        and all(m.vote[j][t] is None for t in m.Term if t > m.current_term[j])
+        for j in m.Server
+    )
 
+
+@invariant(uses=[votes_are_remembered])
+def granted_votes_were_cast(m: Any) -> bool:
+    """A reply that grants a vote reports its sender's vote in that term (5.2)."""
+    return all(m.vote[v.src][v.term] == v.dst for v in m.network.of(m.VoteReply) if v.vote_granted)
+
+
+@invariant(uses=[votes_are_remembered, granted_votes_were_cast])
+def counted_votes_were_cast(m: Any) -> bool:
+    """Elections start in term 1, and a candidate counts only votes of its current term (5.2)."""
+    return all(
+        m.current_term[i] > 0 and all(m.vote[j][m.current_term[i]] == i for j in m.votes[i])
+        for i in m.Server
+        if m.role[i] == m.Role.CANDIDATE
+    )
+
+
+VOTES = [votes_are_remembered, granted_votes_were_cast, counted_votes_were_cast]
+
+
+@invariant(uses=[*VOTES, "leaders_have_term_log"])
+def winners_had_quorums(m: Any) -> bool:
+    """A quorum voted for the winner of a term (5.2)."""
+    return all(
+        m.is_quorum({j for j in m.Server if m.vote[j][t] == m.winner[t]}) for t in m.Term if m.winner[t] is not None
+    )
+
+
+@invariant(uses=[])
+def winners_do_not_run_again(m: Any) -> bool:
+    """The winner of a term is never again a candidate in that term, even after a restart (5.2)."""
+    return all(
+        m.current_term[i] >= t and not is_candidate(m, i, t) for t in m.Term for i in m.Server if m.winner[t] == i
+    )
+
+
+ONE_WINNER = [*VOTES, winners_had_quorums, winners_do_not_run_again]
 
 # -- Log Matching: every log and every request copies part of a term log.
 
 
 @invariant(uses=[])
-def leader_terms_are_won(m: Any) -> bool:
-    """A leader's term is marked as won."""
-    return all(m.won[m.current_term[i]] for i in m.Server if m.role[i] == m.Role.LEADER)
-
-
-@invariant(uses=[leader_terms_are_won])
 def no_log_without_a_winner(m: Any) -> bool:
     """A term log is empty until the term is won."""
-    return all(m.length[t] == 0 for t in m.Term if not m.won[t])
+    return all(m.length[t] == 0 for t in m.Term if m.winner[t] is None)
 
 
-@invariant(uses=[leaders_were_elected, leader_terms_are_won])
-def requests_come_from_winners(m: Any) -> bool:
-    """The winner of a term sends its AppendEntries, to other servers (5.3)."""
-    return all(m.won[a.term] and a.src in m.elected[a.term] and a.src != a.dst for a in m.network.of(m.AppendEntries))
-
-
-@invariant(uses=[requests_come_from_winners, leaders_were_elected, one_winner_per_term])
-def leaders_get_no_requests(m: Any) -> bool:
-    """An AppendEntries request is of a won term, and is not addressed to that term's leader (5.2)."""
-    return all(
-        m.won[a.term] and (m.role[a.dst] != m.Role.LEADER or m.current_term[a.dst] != a.term)
-        for a in m.network.of(m.AppendEntries)
+@invariant(uses=["logs_are_prefixes", "requests_are_slices"])
+def logs_fit(m: Any) -> bool:
+    """No log or request reaches beyond `max_log`. This lemma alone shows that no step exceeds a capacity."""
+    return all(len(m.log[i]) <= m.max_log for i in m.Server) and all(
+        a.prev_log_index + len(a.entries) <= m.max_log for a in m.network.of(m.AppendEntries)
     )
 
 
-@invariant(
-    uses=[
-        one_vote_per_term,
-        counted_votes_were_cast,
-        winners_had_majorities,
-        winners_do_not_run_again,
-        won_terms_have_winners,
-        leader_terms_are_won,
-        leaders_get_no_requests,
-        leaders_were_elected,
-        one_winner_per_term,
-    ]
-)
+@invariant(uses=[*ONE_WINNER, no_log_without_a_winner, logs_fit, "requests_come_from_winners"])
 def leaders_have_term_log(m: Any) -> bool:
-    """A leader's log is its whole term log, because nobody else wins its term (5.2)."""
+    """A leader is the winner of its term, and its log is the whole term log (5.2)."""
     return all(
-        m.source[i] == m.current_term[i]
-        and len(m.log[i]) == m.length[m.current_term[i]] == m.held[i][m.current_term[i]]
+        m.current_term[i] > 0
+        and m.winner[m.current_term[i]] == i
+        and len(m.log[i]) == m.length[m.current_term[i]]
+        and all(m.log[i][k].term == m.terms[m.current_term[i]][k] for k in m.Index if k < len(m.log[i]))
         for i in m.Server
         if m.role[i] == m.Role.LEADER
     )
 
 
-TERM_LOG = [leaders_have_term_log, no_log_without_a_winner]
+@invariant(uses=[*ONE_WINNER, leaders_have_term_log])
+def requests_come_from_winners(m: Any) -> bool:
+    """An AppendEntries request is of a won term, and is not addressed to that term's winner (5.3)."""
+    return all(m.winner[a.term] is not None and m.winner[a.term] != a.dst for a in m.network.of(m.AppendEntries))
 
 
-@invariant(uses=[*TERM_LOG, "requests_are_slices", "term_logs_match"])
-def logs_are_prefixes(m: Any) -> bool:
-    """A server's log is a prefix of the term log of its source, which is not a later term (5.3)."""
-    return all(
-        m.source[i] <= m.current_term[i]
-        and len(m.log[i]) <= m.length[m.source[i]]
-        and all(m.log[i][k].term == m.terms[m.source[i]][k] for k in m.Index if k < len(m.log[i]))
-        for i in m.Server
-    )
+LEADER = [leaders_have_term_log, no_log_without_a_winner, logs_fit, requests_come_from_winners]
+# For a lemma that must know that a new leader is the first of its term
+NEW_LEADER = [*LEADER, *ONE_WINNER]
 
 
-@invariant(uses=[leaders_have_term_log, leaders_get_no_requests, logs_are_prefixes])
+@invariant(uses=NEW_LEADER)
 def requests_are_slices(m: Any) -> bool:
     """A request carries a slice of its term log, and the term of the preceding entry (5.3)."""
     return all(
@@ -111,30 +121,52 @@ def requests_are_slices(m: Any) -> bool:
     )
 
 
-@invariant(uses=[leaders_have_term_log, logs_are_prefixes])
-def no_entry_of_later_term(m: Any) -> bool:
-    """A term log has no entry of a later term."""
-    return all(m.terms[t][k] <= t for t in m.Term for k in m.Index if k < m.length[t])
+@invariant(uses=[*NEW_LEADER, requests_are_slices, "term_logs_match"])
+def logs_are_prefixes(m: Any) -> bool:
+    """A server's log is a prefix of the term log of its source, which is not a later term (5.3)."""
+    return all(m.source[i] <= m.current_term[i] and m.is_prefix(i, m.source[i]) for i in m.Server)
 
 
-@invariant(uses=[leaders_have_term_log, logs_are_prefixes, no_entry_of_later_term])
-def entry_terms_are_sorted(m: Any) -> bool:
-    """The terms of the entries never decrease along a term log."""
-    return all(m.terms[t][p] <= m.terms[t][k] for t in m.Term for k in m.Index for p in m.Index if p < k < m.length[t])
-
-
-@invariant(uses=[*TERM_LOG, logs_are_prefixes])
-def entries_have_a_creator(m: Any) -> bool:
-    """An entry is also in the term log of its own term, at the same position (5.3)."""
+@invariant(uses=[logs_are_prefixes, "term_logs_have_creators"])
+def logs_have_creators(m: Any) -> bool:
+    """An entry in a log is also in the term log of its own term, which the server has reached (5.3)."""
     return all(
-        k < m.length[m.terms[t][k]] and m.terms[m.terms[t][k]][k] == m.terms[t][k]
-        for t in m.Term
+        m.log[i][k].term <= m.current_term[i]
+        and k < m.length[m.log[i][k].term]
+        and m.terms[m.log[i][k].term][k] == m.log[i][k].term
+        for i in m.Server
         for k in m.Index
-        if k < m.length[t]
+        if k < len(m.log[i])
     )
 
 
-@invariant(uses=[*TERM_LOG, logs_are_prefixes, entries_have_a_creator])
+@invariant(uses=[*NEW_LEADER, logs_have_creators])
+def term_logs_have_creators(m: Any) -> bool:
+    """An entry in a term log is also in the term log of its own term, which is not a later one (5.3)."""
+    return all(
+        m.terms[u][k] <= u and k < m.length[m.terms[u][k]] and m.terms[m.terms[u][k]][k] == m.terms[u][k]
+        for u in m.Term
+        for k in m.Index
+        if k < m.length[u]
+    )
+
+
+CREATORS = [logs_have_creators, term_logs_have_creators]
+
+
+@invariant(uses=[logs_are_prefixes, "term_logs_match"])
+def logs_match_term_logs(m: Any) -> bool:
+    """If a log and a term log agree at a position, they agree before it (5.3)."""
+    return all(
+        all(m.log[i][p].term == m.terms[u][p] for p in m.Index if p < k)
+        for i in m.Server
+        for u in m.Term
+        for k in m.Index
+        if k < len(m.log[i]) and k < m.length[u] and m.log[i][k].term == m.terms[u][k]
+    )
+
+
+@invariant(uses=[*NEW_LEADER, term_logs_have_creators, logs_match_term_logs])
 def term_logs_match(m: Any) -> bool:
     """If two term logs agree at a position, they agree before it (5.3)."""
     return all(
@@ -146,63 +178,47 @@ def term_logs_match(m: Any) -> bool:
     )
 
 
-@invariant(uses=[leaders_have_term_log, logs_are_prefixes, entries_have_a_creator, "sent_commands_match"])
-def stored_commands_match(m: Any) -> bool:
-    """The term and position of an entry in a log determine its command (5.3)."""
-    return all(
-        m.created[m.log[i][k].term][k] == m.log[i][k].command for i in m.Server for k in m.Index if k < len(m.log[i])
-    )
+APPEND = [requests_are_slices, logs_match_term_logs]
 
 
-@invariant(uses=[leaders_have_term_log, requests_are_slices, entries_have_a_creator, stored_commands_match])
-def sent_commands_match(m: Any) -> bool:
-    """The term and position of an entry in a request determine its command (5.3)."""
+@invariant(uses=[*NEW_LEADER, logs_have_creators, "sent_entries_were_created"])
+def stored_entries_were_created(m: Any) -> bool:
+    """The term and position of an entry in a log determine the rest of it (5.3)."""
+    return all(m.created[m.log[i][k].term][k] == m.log[i][k] for i in m.Server for k in m.Index if k < len(m.log[i]))
+
+
+@invariant(uses=[*NEW_LEADER, *CREATORS, requests_are_slices, stored_entries_were_created])
+def sent_entries_were_created(m: Any) -> bool:
+    """The term and position of an entry in a request determine the rest of it (5.3)."""
     return all(
-        all(m.created[a.entries[k].term][a.prev_log_index + k] == a.entries[k].command for k in range(len(a.entries)))
+        all(m.created[a.entries[k].term][a.prev_log_index + k] == a.entries[k] for k in range(len(a.entries)))
         for a in m.network.of(m.AppendEntries)
     )
 
 
-# -- Leader Completeness, part 1: an entry that may still be committed in its own term is in every later term log.
+# -- Leader Completeness, part 1: no quorum can hold a lost entry. An entry that is not lost is *open*.
 
 
-def has_entry(m: Any, i: Any, k: int, t: int) -> Any:
-    """Return whether the log of server i has an entry of term t at position k."""
-    return k < len(m.log[i]) and m.terms[m.source[i]][k] == t
-
-
-def is_open(m: Any, k: int, t: int) -> Any:
-    """Return whether the winner of term t created an entry at position k, and later elections let it commit that."""
-    return k < m.length[t] and k < m.ceiling[t] and m.terms[t][k] == t
-
-
-def has_open_entries(m: Any, i: Any, j: Any, t: int) -> Any:
-    """Return whether server i has the open entries of term t that server j has held."""
-    return all(has_entry(m, i, k, t) for k in m.Index if k < m.held[j][t] and is_open(m, k, t))
-
-
-@invariant(uses=[*TERM_LOG, requests_are_slices])
-def held_within_term_log(m: Any) -> bool:
-    """A server has held at most the whole term log, and nothing of a term that it has not reached."""
+@invariant(uses=[no_log_without_a_winner])
+def winners_have_open_entries(m: Any) -> bool:
+    """The term log of a won term has the open entries of all earlier terms, by the definition of `lost`."""
     return all(
-        m.held[j][t] <= m.length[t] and (m.held[j][t] == 0 or t <= m.current_term[j]) for j in m.Server for t in m.Term
+        all(k < m.length[u] and m.terms[u][k] == t for t in m.Term for k in m.Index if t < u and not m.lost[t][k])
+        for u in m.Term
+        if m.winner[u] is not None
     )
 
 
-@invariant(
-    uses=[
-        *TERM_LOG,
-        held_within_term_log,
-        logs_are_prefixes,
-        requests_are_slices,
-        leaders_get_no_requests,
-        term_logs_match,
-        "winners_have_open_entries",
-    ]
-)
+@invariant(uses=[*APPEND, logs_have_creators, requests_come_from_winners, winners_have_open_entries])
 def holders_keep_open_entries(m: Any) -> bool:
-    """A server that has held an open entry still has it, because no later leader lacks it (5.4.3)."""
-    return all(has_open_entries(m, j, j, t) for j in m.Server for t in m.Term if m.held[j][t] > 0)
+    """A server that held an open entry still has it, because no later leader lacks it (5.4.3)."""
+    return all(
+        t <= m.current_term[j] and (m.lost[t][k] or m.has_entry(j, k, t))
+        for j in m.Server
+        for t in m.Term
+        for k in m.Index
+        if m.held[j][t][k]
+    )
 
 
 @invariant(uses=[])
@@ -218,231 +234,373 @@ def vote_requests_describe_logs(m: Any) -> bool:
     )
 
 
-@invariant(uses=[vote_requests_describe_logs])
-def vote_terms_were_reached(m: Any) -> bool:
-    """The voter and the candidate have both reached the term of a vote (5.2)."""
-    return all(
-        v.term <= m.current_term[v.src] and v.term <= m.current_term[v.dst]
-        for v in m.network.of(m.VoteReply)
-        if v.vote_granted
-    )
+@invariant(uses=[votes_are_remembered, vote_requests_describe_logs])
+def candidates_reached_their_terms(m: Any) -> bool:
+    """A server gets votes only in terms that it has reached (5.2)."""
+    return all(t <= m.current_term[i] for j in m.Server for t in m.Term for i in m.Server if m.vote[j][t] == i)
 
 
 @invariant(
     uses=[
-        *TERM_LOG,
-        holders_keep_open_entries,
-        "winners_have_open_entries",
-        held_within_term_log,
-        logs_are_prefixes,
-        entry_terms_are_sorted,
-        no_entry_of_later_term,
+        *CREATORS,
+        logs_fit,
+        logs_match_term_logs,
+        term_logs_match,
+        winners_have_open_entries,
+        no_log_without_a_winner,
+    ]
+)
+def later_entries_follow_open_ones(m: Any) -> bool:
+    """A log that is as up to date as an open entry has it (5.4.1)."""
+    return all(
+        all(
+            m.has_entry(i, k, t)
+            for t in m.Term
+            for k in m.Index
+            if not m.lost[t][k] and k < m.length[t] and m.terms[t][k] == t
+            if (t, k) < (m.term_at(i, len(m.log[i])), len(m.log[i]))
+        )
+        for i in m.Server
+        if len(m.log[i]) > 0
+    )
+
+
+@invariant(uses=[*CREATORS, logs_fit, logs_match_term_logs])
+def last_terms_are_highest(m: Any) -> bool:
+    """No entry of a log has a higher term than the last one."""
+    return all(m.log[i][k].term <= m.term_at(i, len(m.log[i])) for i in m.Server for k in m.Index if k < len(m.log[i]))
+
+
+@invariant(
+    uses=[
+        votes_are_remembered,
         vote_requests_describe_logs,
-        vote_terms_were_reached,
+        candidates_reached_their_terms,
+        holders_keep_open_entries,
+        later_entries_follow_open_ones,
+        last_terms_are_highest,
+        logs_have_creators,
     ]
 )
 def candidates_have_open_entries(m: Any) -> bool:
     """A candidate has each open entry that a voter held in an earlier term: the voter compared the logs (5.4.1)."""
     return all(
-        all(has_open_entries(m, v.dst, v.src, t) for t in m.Term if t < v.term and m.held[v.src][t] > 0)
-        for v in m.network.of(m.VoteReply)
-        if v.vote_granted and is_candidate(m, v.dst, v.term)
-    )
-
-
-@invariant(uses=[*TERM_LOG, held_within_term_log])
-def elections_lower_ceilings(m: Any) -> bool:
-    """Once a later term is won, the entries that a leader appends are not open."""
-    return all(m.ceiling[t] <= m.length[t] for t in m.Term for u in m.Term if t < u and m.won[u])
-
-
-@invariant(
-    uses=[
-        *TERM_LOG,
-        candidates_have_open_entries,
-        counted_votes_were_cast,
-        holders_keep_open_entries,
-        elections_lower_ceilings,
-        logs_are_prefixes,
-    ]
-)
-def winners_have_open_entries(m: Any) -> bool:
-    """The term log of a won term has the open entries of all earlier terms (5.4.3)."""
-    return all(
         all(
-            all(k < m.length[u] and m.terms[u][k] == t for k in m.Index if is_open(m, k, t))
+            m.has_entry(i, k, t)
+            for j in m.Server
             for t in m.Term
-            if t < u and m.ceiling[t] > 0
+            for k in m.Index
+            if m.held[j][t][k] and t < m.current_term[i] and m.vote[j][m.current_term[i]] == i and not m.lost[t][k]
         )
-        for u in m.Term
-        if m.won[u]
+        for i in m.Server
+        if m.role[i] == m.Role.CANDIDATE
     )
 
 
-@invariant(uses=[counted_votes_were_cast, vote_terms_were_reached])
-def no_majority_above_ceiling(m: Any) -> bool:
-    """The servers that have held, or still may hold, more of a term log than its ceiling are no majority (5.4.3)."""
+ELECTORS = [*VOTES, candidates_have_open_entries, holders_keep_open_entries, leaders_have_term_log]
+
+
+@invariant(uses=ELECTORS)
+def no_quorum_holds_lost_entries(m: Any) -> bool:
+    """The servers that held a lost entry in its term, or still may, are no quorum (5.4.3)."""
     return all(
-        sum(1 for j in m.Server if m.current_term[j] <= t or m.held[j][t] > m.ceiling[t]) < m.majority
+        not m.is_quorum({j for j in m.Server if m.current_term[j] <= t or m.held[j][t][k]})
         for t in m.Term
-        if m.ceiling[t] < m.max_log
+        for k in m.Index
+        if m.lost[t][k]
     )
 
 
 # -- Leader Completeness, part 2: the committed entries end in an open entry.
 
 
-@invariant(uses=[*TERM_LOG, held_within_term_log])
+def has_held(m: Any, j: Any, t: int, index: int) -> Any:
+    """Return whether the term log of t reaches an index, and server j held its entries of term t up to there."""
+    return index <= m.length[t] and all(m.held[j][t][k] for k in m.Index if k < index and m.terms[t][k] == t)
+
+
+@invariant(uses=[*LEADER, *APPEND])
 def acknowledged_was_held(m: Any) -> bool:
-    """A server has held, in the term of a successful reply, every entry that the reply acknowledges (5.3)."""
-    return all(r.match_index <= m.held[r.src][r.term] for r in m.network.of(m.AppendReply) if r.success)
+    """A server held, in the term of a successful reply, the entries that the reply acknowledges (5.3)."""
+    return all(has_held(m, r.src, r.term, r.match_index) for r in m.network.of(m.AppendReply) if r.success)
 
 
-@invariant(uses=[*TERM_LOG, held_within_term_log, acknowledged_was_held])
+@invariant(uses=[*LEADER, acknowledged_was_held])
 def matches_were_held(m: Any) -> bool:
-    """A server has held, in the leader's term, every entry up to the leader's matchIndex for it (5.3)."""
+    """A server held, in the leader's term, the entries up to the leader's matchIndex for it (5.3)."""
     return all(
-        m.match_index[i][j] <= m.held[j][m.current_term[i]]
+        has_held(m, j, m.current_term[i], m.match_index[i][j])
         for i in m.Server
         for j in m.Server
         if m.role[i] == m.Role.LEADER
     )
 
 
-@invariant(uses=TERM_LOG)
-def committed_within_term_log(m: Any) -> bool:
-    """A leader has committed at most its whole term log."""
-    return all(m.counted[t] <= m.length[t] for t in m.Term)
+@invariant(uses=[])
+def acknowledgers_reached_their_terms(m: Any) -> bool:
+    """The sender of a successful reply has reached its term (5.1)."""
+    return all(r.term <= m.current_term[r.src] for r in m.network.of(m.AppendReply) if r.success)
 
 
-@invariant(uses=[*TERM_LOG, committed_within_term_log, logs_are_prefixes])
+@invariant(uses=[acknowledgers_reached_their_terms])
+def matches_are_of_this_term(m: Any) -> bool:
+    """A leader has a matchIndex only for servers that have reached its term (5.1).
+
+    No proof needs this lemma. A stale reply breaks it within two terms, and it reads no message, so the search that
+    precedes a proof can show a run.
+    """
+    return all(
+        m.current_term[i] <= m.current_term[j]
+        for i in m.Server
+        for j in m.Server
+        if m.role[i] == m.Role.LEADER and m.match_index[i][j] > 0
+    )
+
+
+@invariant(uses=NEW_LEADER)
 def committed_ends_in_own_term(m: Any) -> bool:
     """The last entry that a leader has committed by counting replicas is of its own term (5.4.2)."""
-    return all(m.terms[t][m.counted[t] - 1] == t for t in m.Term if m.counted[t] > 0)
+    return all(m.counted[t] <= m.length[t] and m.terms[t][m.counted[t] - 1] == t for t in m.Term if m.counted[t] > 0)
 
 
-@invariant(uses=[*TERM_LOG, acknowledged_was_held, matches_were_held, committed_within_term_log])
-def no_majority_lacks_committed(m: Any) -> bool:
-    """The servers that have not held the entries that a term's winner committed are no majority (5.3)."""
-    return all(sum(1 for j in m.Server if m.held[j][t] < m.counted[t]) < m.majority for t in m.Term if m.counted[t] > 0)
+REPLICAS: list[Any] = [*LEADER, acknowledged_was_held, matches_were_held, "commit_indexes_were_counted"]
 
 
-@invariant(uses=[no_majority_lacks_committed, no_majority_above_ceiling, acknowledged_was_held, matches_were_held])
-def committed_below_ceiling(m: Any) -> bool:
-    """A leader commits nothing above its term's ceiling, and no ceiling falls below a committed entry (5.4.3)."""
-    return all(m.counted[t] <= m.ceiling[t] for t in m.Term)
+@invariant(uses=REPLICAS)
+def no_quorum_lacks_committed(m: Any) -> bool:
+    """The servers that did not hold the last entry that a term's winner committed are no quorum (5.3)."""
+    return all(
+        not m.is_quorum({j for j in m.Server if not m.held[j][t][m.counted[t] - 1]}) for t in m.Term if m.counted[t] > 0
+    )
 
 
-@invariant(
-    uses=[
-        committed_within_term_log,
-        committed_ends_in_own_term,
-        committed_below_ceiling,
-        winners_have_open_entries,
-        term_logs_match,
-    ]
-)
+@invariant(uses=[*REPLICAS, *ELECTORS, no_quorum_lacks_committed, no_quorum_holds_lost_entries])
+def committed_is_open(m: Any) -> bool:
+    """A leader commits no lost entry, and no election loses a committed one (5.4.3)."""
+    return all(not m.lost[t][m.counted[t] - 1] for t in m.Term if m.counted[t] > 0)
+
+
+@invariant(uses=[committed_ends_in_own_term, committed_is_open, winners_have_open_entries, term_logs_match])
 def committed_in_later_logs(m: Any) -> bool:
-    """The entries committed in a term are in every later term log: Leader Completeness over the whole run (5.4.3)."""
+    """The entries committed in a term are in every later term log (5.4.3)."""
     return all(
         m.counted[t] <= m.length[u] and all(m.terms[u][k] == m.terms[t][k] for k in m.Index if k < m.counted[t])
         for t in m.Term
         for u in m.Term
-        if t <= u and m.won[u]
+        if t <= u and m.winner[u] is not None
     )
 
 
 # -- State Machine Safety: every commit index goes back to a leader that counted replicas.
 
 
-@invariant(uses=["commit_indexes_are_backed"])
-def sent_commits_are_backed(m: Any) -> bool:
-    """A leader of a request's term, or of an earlier one, has committed the entries up to leaderCommit (5.3)."""
+def is_chosen(m: Any, t: int, k: int, by: int) -> Any:
+    """Return whether a leader of term `by`, or of an earlier one, has committed the entry of term t at position k."""
+    return 0 < m.chosen_in[t][k] <= by
+
+
+@invariant(uses=[*NEW_LEADER, committed_ends_in_own_term])
+def chosen_was_counted(m: Any) -> bool:
+    """An entry that was chosen in a term is among those that the term's winner has committed."""
     return all(
-        any(t <= a.term and a.leader_commit <= m.counted[t] for t in m.Term)
-        for a in m.network.of(m.AppendEntries)
-        if a.leader_commit > 0
+        k < m.counted[m.chosen_in[t][k]] and m.terms[m.chosen_in[t][k]][k] == t
+        for t in m.Term
+        for k in m.Index
+        if m.chosen_in[t][k] > 0
     )
 
 
-@invariant(
-    uses=[
-        *TERM_LOG,
-        sent_commits_are_backed,
-        committed_in_later_logs,
-        committed_within_term_log,
-        logs_are_prefixes,
-        requests_are_slices,
-        leaders_get_no_requests,
-        term_logs_match,
-    ]
-)
+@invariant(uses=[chosen_was_counted, committed_in_later_logs])
+def chosen_in_later_logs(m: Any) -> bool:
+    """An entry that was chosen in a term is in the term log of that term and of every later one (5.4.3)."""
+    return all(
+        all(k < m.length[u] and m.terms[u][k] == t for t in m.Term for k in m.Index if is_chosen(m, t, k, u))
+        for u in m.Term
+        if m.winner[u] is not None
+    )
+
+
+@invariant(uses=[*NEW_LEADER, "commit_indexes_are_backed"])
+def sent_commits_are_backed(m: Any) -> bool:
+    """The entries up to a request's leaderCommit were chosen in its term or in an earlier one (5.3)."""
+    return all(
+        a.leader_commit <= m.length[a.term]
+        and all(is_chosen(m, m.terms[a.term][k], k, a.term) for k in m.Index if k < a.leader_commit)
+        for a in m.network.of(m.AppendEntries)
+    )
+
+
+@invariant(uses=[*LEADER, *APPEND, sent_commits_are_backed, chosen_in_later_logs])
 def commit_indexes_are_backed(m: Any) -> bool:
-    """A server has the entries up to its commit index, and a leader of its term or an earlier one committed them."""
+    """A server has the entries up to its commit index, and they were chosen in its term or in an earlier one."""
     return all(
         m.commit_index[j] <= len(m.log[j])
-        and any(
-            t <= m.current_term[j]
-            and m.commit_index[j] <= m.counted[t]
-            and all(has_entry(m, j, k, m.terms[t][k]) for k in m.Index if k < m.commit_index[j])
-            for t in m.Term
-        )
+        and all(is_chosen(m, m.log[j][k].term, k, m.current_term[j]) for k in m.Index if k < m.commit_index[j])
+        for j in m.Server
+    )
+
+
+@invariant(uses=[commit_indexes_are_backed, chosen_was_counted, committed_ends_in_own_term, term_logs_have_creators])
+def commit_indexes_were_counted(m: Any) -> bool:
+    """A commit index is within the log. If its entry is of the current term, that term's winner has committed it."""
+    return all(
+        m.commit_index[j] <= len(m.log[j])
+        and (m.commit_index[j] <= m.counted[m.current_term[j]] or m.term_at(j, m.commit_index[j]) != m.current_term[j])
         for j in m.Server
         if m.commit_index[j] > 0
     )
 
 
-COMMITTED = [logs_are_prefixes, stored_commands_match, commit_indexes_are_backed, committed_in_later_logs]
-STORED = [logs_are_prefixes, stored_commands_match, term_logs_match]
+# -- Figure 3 over the whole run. The records in `model.py` keep searches small, but an edit that mishandles terms can
+# escape them. These three statements cover every leader ever elected and every entry ever committed.
+
+STORED = [logs_fit, logs_match_term_logs, stored_entries_were_created]
+COUNTED = [chosen_was_counted, committed_ends_in_own_term]
+
+
+@invariant(uses=[*NEW_LEADER, *CREATORS, stored_entries_were_created])
+def term_log_entries_were_created(m: Any) -> bool:
+    """The term and position of an entry in a term log determine the rest of it (5.3)."""
+    return all(m.created[u][k] == m.created[m.terms[u][k]][k] for u in m.Term for k in m.Index if k < m.length[u])
+
+
+@invariant(uses=[])
+def won_terms_have_winners(m: Any) -> bool:
+    """The two records of elections have the same terms."""
+    return all((t in m.won_terms) == (m.winner[t] is not None) for t in m.Term)
+
+
+@invariant(uses=[*LEADER, *CREATORS, *COUNTED, stored_entries_were_created, commit_indexes_are_backed])
+def commits_were_chosen(m: Any) -> bool:
+    """An entry that was ever committed was chosen in the recorded term or in an earlier one."""
+    return len(m.ever_committed) <= m.max_log and all(
+        is_chosen(m, m.ever_committed[k].term, k, m.committed_in[k])
+        and m.ever_committed[k] == m.created[m.ever_committed[k].term][k]
+        for k in range(len(m.ever_committed))
+    )
+
+
+@invariant(uses=[leaders_have_term_log])
+def one_winner_per_term(m: Any) -> bool:
+    """Each leader is the first server that was ever elected in its term (5.2)."""
+    return all(m.winner[m.current_term[i]] == i for i in m.Server if m.role[i] == m.Role.LEADER)
+
+
+TERM_LOGS = [won_terms_have_winners, leaders_have_term_log, term_log_entries_were_created, stored_entries_were_created]
+
+
+@invariant(uses=[*TERM_LOGS, commits_were_chosen, chosen_in_later_logs])
+def leader_completeness_ever(m: Any) -> bool:
+    """An entry committed in a term is in the log of each past or present leader of that or a higher term (5.4)."""
+    in_present_logs = all(
+        all(
+            m.stores(i, k, m.ever_committed[k])
+            for k in range(len(m.ever_committed))
+            if m.committed_in[k] <= m.current_term[i]
+        )
+        for i in m.leaders()
+    )
+    return in_present_logs and all(
+        all(
+            k < m.length[u] and m.created[u][k] == m.ever_committed[k]
+            for k in range(len(m.ever_committed))
+            if m.committed_in[k] <= u
+        )
+        for u in m.won_terms
+    )
+
+
+CHOSEN = [*COUNTED, committed_in_later_logs, no_log_without_a_winner]
+
+
+@invariant(uses=[commits_were_chosen, *CHOSEN, *STORED, commit_indexes_are_backed])
+def state_machine_safety_ever(m: Any) -> bool:
+    """A server applies its log up to commitIndex, and no server ever committed another entry there (5.4.3)."""
+    return all(
+        m.stores(i, k, m.ever_committed[k])
+        for i in m.Server
+        for k in range(min(m.commit_index[i], len(m.ever_committed)))
+    )
+
+
+# -- The records in `model.py` agree with the history.
+
+
+@invariant(uses=[one_winner_per_term])
+def recorded_wins_are_first(m: Any) -> bool:
+    """A server that has won its current term is the first winner of that term."""
+    return all(m.winner[m.won[i]] == i for i in m.Server if m.won[i] != 0)
+
+
+@invariant(uses=[state_machine_safety_ever, commits_were_chosen, logs_fit])
+def recorded_commits_are_first(m: Any) -> bool:
+    """An entry that a leader has committed is the first at its position, committed in a term that it reached."""
+    return all(
+        len(m.committed[j]) <= len(m.ever_committed)
+        # This follows from the rest, but z3 needs a term for the last position.
+        and (not m.committed[j] or m.committed_in[len(m.committed[j]) - 1] <= m.current_term[j])
+        and all(
+            m.committed[j][k] == m.ever_committed[k] and m.committed_in[k] <= m.current_term[j]
+            for k in range(len(m.committed[j]))
+        )
+        for j in m.Server
+    )
+
 
 # A lemma that follows from others in the same state precedes them, so that the prover need not examine any step.
 LEMMAS = [
-    invariant(RaftPaper.election_safety, uses=[leaders_were_elected, one_winner_per_term]),
-    invariant(RaftPaper.log_matching, uses=STORED),
-    invariant(RaftPaper.leader_completeness, uses=[*COMMITTED, leader_terms_are_won, leaders_have_term_log]),
-    invariant(RaftPaper.state_machine_safety, uses=[*COMMITTED, no_log_without_a_winner, committed_within_term_log]),
-    # No property needs these five, which state Log Matching without history.
-    invariant(logs_match_logs, uses=STORED),
-    requests_match_logs,
-    requests_match_requests,
-    stored_entries_were_created,
-    sent_entries_were_created,
+    invariant(RaftPaper.leader_append_only, uses=LEADER),
+    invariant(RaftPaper.election_safety, uses=[recorded_wins_are_first]),
+    invariant(RaftPaper.log_matching, uses=[*STORED, logs_have_creators]),
+    invariant(RaftPaper.leader_completeness, uses=[recorded_commits_are_first, leader_completeness_ever]),
+    invariant(
+        RaftPaper.state_machine_safety,
+        uses=[recorded_commits_are_first, state_machine_safety_ever, commit_indexes_are_backed],
+    ),
+    recorded_commits_are_first,
+    recorded_wins_are_first,
+    state_machine_safety_ever,
+    leader_completeness_ever,
+    one_winner_per_term,
+    commits_were_chosen,
+    won_terms_have_winners,
+    term_log_entries_were_created,
+    commit_indexes_were_counted,
     commit_indexes_are_backed,
     sent_commits_are_backed,
+    chosen_in_later_logs,
+    chosen_was_counted,
     committed_in_later_logs,
-    committed_below_ceiling,
-    no_majority_lacks_committed,
+    committed_is_open,
+    no_quorum_lacks_committed,
     committed_ends_in_own_term,
-    committed_within_term_log,
+    matches_are_of_this_term,
+    acknowledgers_reached_their_terms,
     matches_were_held,
     acknowledged_was_held,
-    no_majority_above_ceiling,
-    winners_have_open_entries,
-    elections_lower_ceilings,
+    no_quorum_holds_lost_entries,
     candidates_have_open_entries,
-    vote_terms_were_reached,
+    later_entries_follow_open_ones,
+    last_terms_are_highest,
+    candidates_reached_their_terms,
     vote_requests_describe_logs,
     holders_keep_open_entries,
-    held_within_term_log,
-    sent_commands_match,
-    stored_commands_match,
-    term_logs_match,
-    entries_have_a_creator,
-    entry_terms_are_sorted,
-    no_entry_of_later_term,
-    requests_are_slices,
+    winners_have_open_entries,
+    sent_entries_were_created,
+    stored_entries_were_created,
+    logs_match_term_logs,
+    logs_have_creators,
+    logs_fit,
     logs_are_prefixes,
-    leaders_have_term_log,
-    leaders_get_no_requests,
+    term_logs_match,
+    term_logs_have_creators,
+    requests_are_slices,
     requests_come_from_winners,
+    leaders_have_term_log,
     no_log_without_a_winner,
-    leader_terms_are_won,
-    won_terms_have_winners,
     winners_do_not_run_again,
-    leaders_were_elected,
-    one_winner_per_term,
-    winners_had_majorities,
+    winners_had_quorums,
     counted_votes_were_cast,
-    one_vote_per_term,
+    granted_votes_were_cast,
     votes_are_remembered,
 ]

@@ -11,7 +11,6 @@ from enum import Enum
 from quorate import (
     Bool,
     Bound,
-    History,
     Int,
     Map,
     Message,
@@ -23,6 +22,7 @@ from quorate import (
     Seq,
     Set,
     action,
+    after_step,
     invariant,
     reachable,
     receive,
@@ -30,7 +30,6 @@ from quorate import (
     step_invariant,
     within,
 )
-from quorate_invariants.raft_paper_lemmas import LEMMAS
 
 
 class RaftPaper(Model):
@@ -71,8 +70,6 @@ class RaftPaper(Model):
     votes = Map(Server, Set(Server), init=set())
     next_index = Map(Server, Map(Server, Int(1, max_log + 1)), init=1)
     match_index = Map(Server, Map(Server, Index), init=0)
-    # The winners of each term. Only the lemmas read them, so searches omit them.
-    elected = History(Map(Term, Set(Server), init=set()))
 
     RequestVote = Message(src=Server, dst=Server, term=Term, last_log_index=Index, last_log_term=Term)
     VoteReply = Message(src=Server, dst=Server, term=Term, vote_granted=Bool())
@@ -84,13 +81,15 @@ class RaftPaper(Model):
     # A sent message can be received at any later time, more than once or never.
     network = Network(RequestVote, VoteReply, AppendEntries, AppendReply)
 
-    lemmas = LEMMAS
-
     # -- All servers
 
     def term_at(self, i, index):
         """Return the term of the entry at `index` in the log of i. Indexes start at 1, and 0 has term 0."""
         return self.log[i][index - 1].term if index > 0 else 0
+
+    def is_quorum(self, group):
+        """Return whether a set of servers is a majority. The lemmas count in this way too."""
+        return len(group) >= self.majority
 
     def update_term(self, i, term):
         """Convert to follower if a request or reply has a higher term (5.1)."""
@@ -148,11 +147,10 @@ class RaftPaper(Model):
     def count_vote(self, i, voter):
         """Add a vote, and become leader with the votes of a majority (5.2)."""
         self.votes[i].add(voter)
-        if len(self.votes[i]) >= self.majority:
+        if self.is_quorum(self.votes[i]):
             self.role[i] = self.Role.LEADER
             self.next_index[i] = dict.fromkeys(self.Server, len(self.log[i]) + 1)
             self.match_index[i] = dict.fromkeys(self.Server, 0)
-            self.elected[self.current_term[i]].add(i)
 
     # -- Log replication
 
@@ -224,7 +222,7 @@ class RaftPaper(Model):
     def may_commit(self, i, n):
         """Return whether a majority has stored entry n, and its replicas count (5.3, 5.4)."""
         replicas = {j for j in self.Server if j == i or self.match_index[i][j] >= n}
-        return len(replicas) >= self.majority and self.may_count_replicas(i, n)
+        return self.is_quorum(replicas) and self.may_count_replicas(i, n)
 
     def may_count_replicas(self, i, n):
         """Return whether entry n is of the current term. Figure 8 shows why older ones do not count (5.4.2)."""
@@ -232,20 +230,34 @@ class RaftPaper(Model):
 
     # -- The properties of Figure 3
 
+    # No restart or step-down may hide a violation, so each server keeps two records. The protocol does not read them.
+    # The server's current term if it has won that term, and the entries that it has ever committed as a leader
+    won = Map(Server, Term, init=0, durable=True)
+    committed = Map(Server, Log, init=[], durable=True)
+
+    @after_step(i=Server)
+    def record(self, i):
+        """Record what server i has won and committed, whichever step did it."""
+        if self.role[i] == self.Role.LEADER:
+            self.won[i] = self.current_term[i]
+            known = len(self.committed[i])
+            if known < self.commit_index[i] <= len(self.log[i]):
+                self.committed[i] += self.log[i][known : self.commit_index[i]]
+        elif self.won[i] < self.current_term[i]:
+            self.won[i] = 0
+
     def leaders(self):
         """Return the servers that are leaders, of any term."""
         return {i for i in self.Server if self.role[i] == self.Role.LEADER}
 
-    def share_prefix(self, i, j, index):
-        """Return whether the logs of i and j are identical up to an index."""
-        return self.log[i][:index] == self.log[j][:index]
+    def stores(self, i, k, entry):
+        """Return whether the log of i has this entry at position k. Positions start at 0."""
+        return k < len(self.log[i]) and self.log[i][k] == entry
 
     @invariant
     def election_safety(self):
-        """A term has at most one leader (5.2). The lemma `one_winner_per_term` also rules out successive ones."""
-        return all(
-            i == j or self.current_term[i] != self.current_term[j] for i in self.leaders() for j in self.leaders()
-        )
+        """At most one leader is elected in a term, even one after the other (5.2)."""
+        return all(i == j for i in self.Server for j in self.Server if self.won[i] == self.won[j] != 0)
 
     @step_invariant
     def leader_append_only(self, after):
@@ -256,7 +268,7 @@ class RaftPaper(Model):
     def log_matching(self):
         """Two logs that have an entry with the same index and term are identical up to that entry (5.3)."""
         return all(
-            self.share_prefix(i, j, k + 1)
+            self.log[i][: k + 1] == self.log[j][: k + 1]
             for i in self.Server
             for j in self.Server
             for k in range(min(len(self.log[i]), len(self.log[j])))
@@ -265,21 +277,23 @@ class RaftPaper(Model):
 
     @invariant
     def leader_completeness(self):
-        """A leader has every entry that a server of its term or of an earlier one has committed (5.4)."""
+        """A leader has every entry that was ever committed in its term or in an earlier one (5.4)."""
         return all(
-            self.share_prefix(i, j, self.commit_index[j])
+            self.stores(i, k, self.committed[j][k])
             for i in self.leaders()
             for j in self.Server
             if self.current_term[j] <= self.current_term[i]
+            for k in range(len(self.committed[j]))
         )
 
     @invariant
     def state_machine_safety(self):
-        """No two servers apply different entries at an index. Each applies its log up to commitIndex (5.4.3)."""
+        """A server applies its log up to commitIndex, and no leader ever committed another entry there (5.4.3)."""
         return all(
-            self.share_prefix(i, j, min(self.commit_index[i], self.commit_index[j]))
+            self.stores(i, k, self.committed[j][k])
             for i in self.Server
             for j in self.Server
+            for k in range(min(self.commit_index[i], len(self.committed[j])))
         )
 
     @reachable

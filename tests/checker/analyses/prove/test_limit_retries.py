@@ -23,7 +23,7 @@ from quorate import (
     require,
     within,
 )
-from quorate.analyses.prove.diagnosis import small_sizes
+from quorate.analyses.prove import small_instance
 from quorate.analyses.prove.parameterized import hypothesis_selection, prover
 from quorate.analyses.prove.parameterized.query_solver import MAX_SECONDS, ParameterizedSolver
 from quorate.analyses.prove.queries import QueryAnswer
@@ -169,7 +169,7 @@ def test_a_small_instance_with_a_large_encoding_does_not_delay_the_retry(limit, 
         def acquire(self, c):
             self.holders.add(c)
 
-    monkeypatch.setattr(small_sizes, "MAX_ENCODING_TERMS", 0)
+    monkeypatch.setattr(small_instance, "MAX_ENCODING_TERMS", 0)
     retries = limit(lambda query: query.kind == "step", 5)
     prove_for_any(Unsupported)
     assert len(retries) == 1
