@@ -67,7 +67,8 @@ def test_broadcast_is_compiled_and_symmetric(build, monkeypatch, options, bounds
 def test_cpython_and_reduce_prune_alike(build, options):
     compiled = check(build(options), strategy="exact")
     interpreted = check(
-        build(options, f"{SEND}; assert repr(self.term[s]).zfill(3)", "[k for k in self.N if k != s]"), strategy="exact"
+        build(options, f"{SEND}; assert repr(self.term[s]).isdigit()", "[k for k in self.N if k != s]"),
+        strategy="exact",
     )
     assert summary(interpreted) == summary(compiled)
     assert summary(check(build(options), reduce=True))[::2] == summary(compiled)[::2]

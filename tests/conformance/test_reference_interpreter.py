@@ -40,6 +40,7 @@ UNKNOWN = {
     "Assume",
     "History",
     "checkpoint",
+    "after_step",
     # The reference interpreter has only `Record` and `|`, which these two are translated to.
     "Tuple",
     "Union",

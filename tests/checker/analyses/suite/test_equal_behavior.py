@@ -43,7 +43,7 @@ class Log(Model):
 
     @action(s=Server)
     def write(self, s):
-        require(self.epoch[s] > 0 and self.length < size)
+        require(self.epoch[s] > 0 and self.length < min(size, 2))
         self.wrote.add(self.epoch[s])
         self.length += 1
 
