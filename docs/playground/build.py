@@ -33,12 +33,8 @@ LEFT_OUT = (
     *(f"jinja2/{name}.py" for name in ("constants", "ext", "meta", "nativetypes", "sandbox")),
     "quorate/compiler/diagnostics/errors_page.py",
     # Only native code compacts states, follows chains and runs the covering search.
-    *(
-        "quorate/codegen/native",
-        "quorate/search/cover",
-        "quorate_models/raft_paper",
-    ),
-    *("quorate_models/paxos_paper", "quorate_models/gossip_paper"),
+    *("quorate/codegen/native", "quorate/search/cover"),
+    *(f"quorate_models/{name}" for name in ("raft_paper", "paxos_paper", "gossip_paper", "earlier_texts")),
     "quorate/analyses/cover/",
     *(f"quorate/analyses/check/{name}" for name in ("auto/", "delivery.py", "size_advice.py")),
     *(f"quorate/search/{name}.py" for name in ("compact_set", "compact_set_codegen", "compacting_search")),
