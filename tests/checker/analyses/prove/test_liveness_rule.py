@@ -267,7 +267,7 @@ class Mailed(Workers):
     """True: each order stays in the network until it is received."""
 
     Order = Message(dst=Workers.N)
-    network = Network(Order)
+    network = Network(Order, loss=False)
 
     @action(fair="weak", i=Workers.N)
     def send(self, i):
