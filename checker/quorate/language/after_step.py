@@ -30,8 +30,9 @@ _STEP_ATTRIBUTE = "__quorate_step__"
 def after_step(*misused: Any, **node: Any) -> Callable[[Body], Body]:
     """Declare a method that ends every step of a node, to record its history: `@after_step(i=Server)`.
 
-    The node is the `dst` of the received message, or else the action's first argument of that type. An action is
-    refused if it can change a variable that the method uses at any other node. An override needs no decorator.
+    The node is that of a process, the `dst` of the received message, or else the action's first argument of that type.
+    An action is refused if it can change a variable that the method uses at another node. An override needs no
+    decorator.
     """
     hint = "write @after_step(i=Server) above def record(self, i)"
     declared = [as_declaration(kind) for kind in node.values()]
@@ -61,7 +62,7 @@ def with_after_steps(model: Any, actions: tuple[Action, ...]) -> tuple[Action, .
     if not methods:
         return actions
     _reject_late_writes(model, methods)
-    # The network loses and copies messages, not their addressee.
+    # Losing or copying a message is a step of the network, not of its receiver.
     skipped = {name for name, fault in model.fault_actions.items() if fault in ("loss", "duplication")}
     return tuple(
         action if action.kind == "init" or action.name in skipped else _followed_by(model, methods, action)
