@@ -141,6 +141,12 @@ def proposers_know_the_highest(m: Any) -> bool:
     )
 
 
+def cannot_choose(m: Any, n: int, v: Any) -> Any:
+    """Return whether the number n was issued with a value other than v, or no quorum can ever accept both."""
+    has_other_value = any(request.number == n and request.value != v for request in m.network.of(m.Accept))
+    return has_other_value or not m.is_quorum({a for a in m.Acceptor if m.promised[a] <= n or a in m.accepted_by[n][v]})
+
+
 @invariant(
     uses=[
         *CURRENT,
@@ -153,7 +159,7 @@ def proposers_know_the_highest(m: Any) -> bool:
 def proposals_are_safe(m: Any) -> bool:
     """Once a proposal is issued, no lower number has chosen or can choose another value (2.2, P2b)."""
     return all(
-        not m.is_quorum({a for a in m.Acceptor if m.promised[a] <= n or a in m.accepted_by[n][v]})
+        cannot_choose(m, n, v)
         for request in m.network.of(m.Accept)
         for n in m.Number
         for v in m.Value
