@@ -3,7 +3,7 @@
     python benchmarks/correct_edits.py [PROTOCOL...]
 
 Each change in `correct_edits/` is applied to a copy of its protocol, whose proof then runs as in the suite. The changes
-are model-written, by an author who saw only `model.py`.
+are model-written, by an author who saw only `model.py`. Those marked `guided` were known when the lemmas were written.
 """
 
 from __future__ import annotations
@@ -58,7 +58,8 @@ def main(protocols: list[str]) -> None:
                 copy = edited_copy(protocol, change, Path(folder))
                 start = time.perf_counter()
                 outcome = describe_proof(copy)
-            print(f"| `{protocol}` | {change['name']} | {outcome} | {time.perf_counter() - start:.0f} |", flush=True)
+            name = change["name"] + (" (guided)" if change.get("guided") else "")
+            print(f"| `{protocol}` | {name} | {outcome} | {time.perf_counter() - start:.0f} |", flush=True)
 
 
 if __name__ == "__main__":
