@@ -76,3 +76,9 @@ def test_a_refused_loop_is_retried_at_a_fixed_length():
 def test_a_model_that_cannot_be_searched_keeps_its_parameterized_proofs():
     result = prove(Unsearchable, for_any=["servers"], workers=1, generalize=False)
     assert verdicts(result) == {"only_seven_is_sent": "proved", "nothing_is_heard": "inconclusive"}
+
+
+def test_an_interrupted_proof_does_not_blame_the_network():
+    result = prove(Announcements, unbounded=["servers"], workers=1, interrupted=lambda: True)
+    assert result.verdict.reason == "interrupted"
+    assert "too many possible elements" not in " ".join(str(result).split())
