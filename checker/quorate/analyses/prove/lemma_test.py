@@ -40,7 +40,8 @@ def find_false_lemmas(build: ModelBuild, lemmas: Sequence[Property], deadline: D
     """Yield the lemmas that a search of the first reachable states violates, each with a counterexample."""
     reducible = reducible_lemmas(build, lemmas)
     # Where covering is needed, the exact search finds only the slips in a lemma that has never been proved.
-    traces = list(_search_exactly(build, [lemma for lemma in lemmas if not reducible or lemma.uses is None], deadline))
+    searched = [lemma for lemma in lemmas if not reducible or lemma.uses is None]
+    traces = list(search_exactly(build, searched, MAX_INSTANCE_STATES, deadline))
     remaining = {lemma.name: lemma for lemma in lemmas}
     while True:
         if not traces:
@@ -76,10 +77,12 @@ def violation_along(build: ModelBuild, lemma: Property, run: FailedObligation) -
     return None
 
 
-def _search_exactly(build: ModelBuild, lemmas: Sequence[Property], deadline: Deadline) -> Iterator[Trace]:
-    if not lemmas or deadline.seconds_left <= 0:
+def search_exactly(build: ModelBuild, lemmas: Sequence[Property], states: int, deadline: Deadline) -> Iterator[Trace]:
+    """Yield a counterexample to each lemma that one of the first `states` reachable states violates."""
+    if not lemmas or deadline.is_over():
         return
-    limits = Limits(MAX_INSTANCE_STATES, None, deadline.seconds_left, default_memory_limit())
+    limits = Limits(states, None, deadline.seconds_left, default_memory_limit())
+    # z3 can handle some models whose states cannot be packed.
     with suppress(LoadError, ParameterError), ReachableSet(build, lemmas, limits, deadline.interrupted) as reachable:
         yield from filter(None, (reachable.violation_trace(lemma.name) for lemma in lemmas))
 
