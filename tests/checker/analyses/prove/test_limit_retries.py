@@ -214,3 +214,25 @@ class Gate(Lock):
     @invariant
     def is_narrow(self):
         return self.opening < 50
+
+
+@pytest.mark.parametrize("needed_factor", [1, 5])
+def test_false_invariants_that_imply_each_other_are_not_proved_in_a_retry(limit, monkeypatch, needed_factor):
+    class Circle(Alarm):
+        properties = [invariant(is_quiet, uses=["is_silent"])]
+        lemmas = [is_idle]
+
+        @action
+        def shout(self):
+            self.is_loud = True
+
+        @invariant(uses=["is_quiet"])
+        def is_silent(self):
+            return not self.is_loud
+
+    monkeypatch.setattr(small_instance, "MAX_ENCODING_TERMS", 0)
+    limit(lambda query: query.kind == "step", needed_factor)
+    # The second proof reads the answers of the first.
+    for _ in range(2):
+        result = prove(Circle, unbounded=["bells"], generalize=False, workers=1, explore_time=0)
+        assert [item.verdict.name == "proved" for item in result.properties] == [False, False]
