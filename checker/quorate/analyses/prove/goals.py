@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -16,6 +17,7 @@ from quorate.language.construction.lemma_uses import check_uses
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
+from quorate.language.reserved_names import error_at
 
 
 @dataclass(frozen=True)
@@ -45,6 +47,7 @@ def select_goals(
     placed = [*helpers, *(prop for prop in invariants if prop in with_uses)]
     hypotheses = [prop for prop in listed if prop in placed] if lemmas is None else []
     candidates = list(dict.fromkeys([*goals, *hypotheses, *helpers, *invariants]))
+    _require_distinct_names(model, candidates)
     _check_lemma_names(model, without, candidates)
     check_uses(type(model), candidates)
     goals = [prop for prop in goals if prop.name not in without]
@@ -73,6 +76,14 @@ def skipped_properties(model: Model, names: Sequence[str] | None) -> tuple[Skipp
     """Return the named properties (all by default) that induction cannot decide, such as temporal ones."""
     requested = select_properties(model, names)
     return tuple(SkippedProperty(p.name, p.kind) for p in requested if not p._is_provable)
+
+
+def _require_distinct_names(model: Model, candidates: Sequence[Property]) -> None:
+    """Raise LoadError for a shared name, because searches, `uses` and results identify a lemma by its name."""
+    for name, count in Counter(prop.name for prop in candidates).items():
+        if count > 1:
+            message = f"there are two properties or lemmas named {name}"
+            raise error_at(type(model), "Q607", message, "lemmas", "rename one of them")
 
 
 def _check_lemma_names(model: Model, names: Sequence[str], props: Sequence[Property]) -> None:
