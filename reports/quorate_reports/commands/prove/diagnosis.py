@@ -11,6 +11,7 @@ from quorate.data.nouns import pluralize
 from quorate.data.obligations import CompleteSearch, FailedObligation, Finding
 from quorate.data.proof_results import ProofResult
 from quorate.data.verdict import Proved
+from quorate.host.files import relative_path
 from quorate_reports.text.console import BOLD, DIM, WARN, TextPage
 from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import format_parameters, printable
@@ -49,7 +50,8 @@ def write_diagnosis(page: TextPage, result: ProofResult) -> None:
 
 def guard_advice(result: ProofResult) -> list[str]:
     """Return a heading and the edited lines with which the proof passes, or nothing."""
-    lines = [printable(f"{Path(edit.path).name}:{edit.line}: {edit.text.strip()}") for edit in result.diagnosis.guards]
+    edits = result.diagnosis.guards
+    lines = [printable(f"{relative_path(edit.path)}:{edit.line}: {edit.text.strip()}") for edit in edits]
     return ["The proof passes if you guard the false lemmas. Replace these lines:", *lines] if lines else []
 
 

@@ -151,3 +151,82 @@ def test_no_guard_is_offered_if_the_proof_fails_with_it(quorate):
 def test_the_json_report_has_the_guards(quorate):
     guards = json.loads(quorate(*PROVE, "--format", "json").out)["guards"]
     assert [(Path(guard["file"]).name, guard["line"]) for guard in guards] == [("doors.py", 14), ("doors.py", 21)]
+
+
+def paste(report):
+    """Apply the printed edits, and return the files that they name."""
+    edits = re.findall(r"^ *(\S+\.py):(\d+): (.*)$", report.partition("Replace these lines:")[2], re.MULTILINE)
+    for name, number, text in edits:
+        lines = Path(name).read_bytes().splitlines(keepends=True)
+        old = lines[int(number) - 1]
+        lines[int(number) - 1] = old.replace(old.strip(), text.encode())
+        Path(name).write_bytes(b"".join(lines))
+    return {name for name, _, _ in edits}
+
+
+def move_lemmas_to_a_package():
+    lemmas, start, model = Path("doors.py").read_text(encoding="utf-8").partition("class Doors")
+    Path("hotel").mkdir()
+    Path("hotel/__init__.py").touch()
+    Path("hotel/doors.py").write_text(lemmas, encoding="utf-8")
+    Path("doors.py").write_text(f"from hotel.doors import *\n\n\n{start}{model}", encoding="utf-8")
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("\n", "\r\n"),
+        ("\n    return all(m.issued[g] for", "\n\treturn all(m.issued[g] for"),
+        ("(m.has_key[g]))", "(m.has_key[g] \\\n    ))"),
+        ("(m.has_key[g]))", "m.has_key[g]) and 'é' != '' and all(m.issued[g] for g in m.Guest if m.has_code[g])"),
+    ],
+    ids=["crlf", "indenting tab", "backslash", "two guards"],
+)
+def test_printed_guards_restore_the_proof_in_any_layout(quorate, old, new):
+    Path("doors.py").write_bytes(DOORS.replace(old, new).encode())
+    outcome = quorate(*PROVE)
+    assert "internal error" not in outcome.err
+    assert paste(outcome.out) == {"doors.py"}
+    assert quorate(*PROVE).code == Exit.HOLDS
+
+
+def test_a_line_that_a_report_would_escape_gets_no_guard(quorate):
+    edit("  # é", "\t# é")
+    outcome = quorate(*PROVE)
+    assert (outcome.code, paste(outcome.out)) == (Exit.INCONCLUSIVE, set())
+
+
+def test_a_guard_names_the_folder_of_its_file(quorate):
+    move_lemmas_to_a_package()
+    assert paste(quorate(*PROVE).out) == {"hotel/doors.py"}
+    assert quorate(*PROVE).code == Exit.HOLDS
+
+
+@pytest.mark.parametrize(
+    ("alias", "call"),
+    [
+        ("", "codes_are_issued"),
+        ("from hotel.doors import codes_are_issued as is_tidy", "is_tidy"),
+        ("is_tidy = codes_are_issued", "is_tidy"),
+    ],
+    ids=["call", "import", "assignment"],
+)
+def test_a_lemma_that_other_code_calls_gets_no_guard(quorate, alias, call):
+    # With a guard in the lemma, this goal would be false.
+    goal = f"not ({call}(self) and any(self.has_code[g] and not self.issued[g] for g in self.Guest))"
+    edit("[keys_are_issued, codes_are_issued]", "[codes_are_issued]")
+    edit("uses=[keys_are_issued]", "uses=[]")
+    edit("self.mode[g] == Mode.ASKING and self.has_key[g]", "self.mode[g] == Mode.ASKING and self.issued[g]")
+    edit("return not self.has_intruder", f"return not self.has_intruder and {goal}")
+    move_lemmas_to_a_package()
+    edit("class Doors", f"{alias}\nclass Doors")
+    outcome = quorate(*PROVE)
+    assert (outcome.code, paste(outcome.out)) == (Exit.INCONCLUSIVE, set())
+
+
+@pytest.mark.parametrize("name", ["keys_are_issued", "no_intruder"])
+def test_a_lemma_with_the_name_of_another_property_is_refused(quorate, name):
+    true_lemma = f"@invariant\ndef {name}(m):\n    return not m.has_intruder\n\n\n"
+    edit("class Doors", f"false_lemma = keys_are_issued\n{true_lemma}class Doors")
+    edit("lemmas = [keys_are_issued,", f"lemmas = [false_lemma, {name},")
+    assert f"two properties or lemmas named {name}" in " ".join(quorate(*PROVE).err.split())

@@ -8,7 +8,7 @@ import itertools
 import linecache
 import re
 import types
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import replace
 
 from quorate.analyses.prove.lemma_test import SHIPPED_PACKAGES, find_false_lemmas, violation_along
@@ -17,12 +17,12 @@ from quorate.data.obligations import FailedObligation, LineEdit
 from quorate.host.deadline import Deadline
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.source.parse_cache import find_function_def, parse_file, register_source
+from quorate.language.source.parse_cache import SOURCES_KEY, find_function_def, parse_file, register_source
 from quorate.language.types import EnumType, MapType, NodeType
 
 MAX_SEARCHES = 3
 MAX_EXCLUDED_VALUES = 3
-CLOSING_PARENTHESES = re.compile(rb"(?:(?:\s|#.*\n)*\))*")
+CLOSING_PARENTHESES = re.compile(rb"(?:(?:[\s\\]|#.*\n)*\))*")
 
 
 def find_guards(
@@ -35,12 +35,16 @@ def find_guards(
     """Return edits that guard the false ones of `lemmas`, if the proof `passes` with all of them. Try one proof."""
     runs = list(false_lemmas)
     suspects = [lemma for lemma in lemmas if any(run.property == lemma.name for run in runs)]
+    used_names = {name for path in _source_files(lemmas) for name in _used_names(path)}
+    suspects = [lemma for lemma in suspects if _is_editable(lemma, used_names)]
     for _ in range(MAX_SEARCHES):
         guarded: dict[Property, Property] = {}
         edits: list[LineEdit] = []
         for lemma in suspects:
             for candidate, lines in _guarded_versions(build.model, lemma):
-                if not any(violation_along(build, candidate, run) for run in runs):
+                # A report escapes characters such as tabs, and would then print other code than was proved.
+                is_printable = all(line.text.strip().isprintable() for line in lines)
+                if is_printable and not any(violation_along(build, candidate, run) for run in runs):
                     guarded[lemma] = candidate
                     edits += lines
                     break
@@ -57,7 +61,7 @@ def _guarded_versions(model: Model, lemma: Property) -> Iterator[tuple[Property,
     """Yield the lemma with a guard in each `all(...)` about a node. Guards that exclude fewer values come first."""
     function = lemma.predicate
     definition = find_function_def(function) if lemma.kind == "invariant" else None
-    if definition is None or not definition.args.args or not _is_editable(lemma):
+    if definition is None or not definition.args.args:
         return
     state = definition.args.args[0].arg
     scopes: dict[tuple[str, str], list[ast.GeneratorExp]] = {}
@@ -74,13 +78,30 @@ def _guarded_versions(model: Model, lemma: Property) -> Iterator[tuple[Property,
             yield _with_guard(lemma, scopes[node, variable], f" if {state}.{variable}[{node}] {test}")
 
 
-def _is_editable(lemma: Property) -> bool:
-    """Return True for a plain function of the user's that its file never calls, so that an edit changes only it."""
+def _source_files(properties: Sequence[Property]) -> set[str]:
+    """Return the files of the properties, and those that were loaded with them."""
+    functions = [prop.predicate for prop in properties if isinstance(prop.predicate, types.FunctionType)]
+    records = filter(None, (function.__globals__.get(SOURCES_KEY) for function in functions))
+    return {function.__code__.co_filename for function in functions}.union(*(record.files for record in records))
+
+
+def _used_names(path: str) -> Iterator[str]:
+    """Yield the names that a file calls, renames or passes on. Listing a lemma does not count."""
+    for parent in ast.walk(parse_file(path).tree):
+        match parent:
+            case ast.List() | ast.Tuple() | ast.Call(ast.Name("invariant") | ast.Attribute(attr="invariant")):
+                continue
+        for node in ast.iter_child_nodes(parent):
+            match node:
+                case ast.Name(name) | ast.Attribute(attr=name) | ast.alias(name, str()):
+                    yield name
+
+
+def _is_editable(lemma: Property, used_names: Container[str]) -> bool:
+    """Return True for a plain function of the user's that no other code uses, so that an edit changes only it."""
     function = lemma.predicate
-    calls = parse_file(function.__code__.co_filename).nodes_by_type[ast.Call]
-    callees = {ast.unparse(call.func).rpartition(".")[2] for call in calls if isinstance(call, ast.Call)}
     is_shipped = function.__module__.partition(".")[0] in SHIPPED_PACKAGES
-    return not (is_shipped or function.__closure__ or function.__defaults__ or function.__name__ in callees)
+    return not (is_shipped or function.__closure__ or function.__defaults__ or function.__name__ in used_names)
 
 
 def _universal_generators(node: ast.AST) -> Iterator[ast.GeneratorExp]:
