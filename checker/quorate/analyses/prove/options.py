@@ -36,6 +36,8 @@ class ProofOptions:
     """Whether a search tests the written lemmas before the first solver query."""
     stops_at_false_lemma: bool = False
     """Whether to skip the proof at one size if a required proof fails without a false lemma, and covering applies."""
+    needs_every_goal: bool = False
+    """Whether to discard a parameterized proof of only some goals, which saves its validation."""
     suggests_assumption: bool = True
 
 
