@@ -11,6 +11,7 @@ from quorate.codegen.kernel import Kernel
 from quorate.data.covering import Covering
 from quorate.data.errors import Span
 from quorate.data.results import Counted, Progress, PropertyResult, Symmetry
+from quorate.host.deadline import Deadline
 from quorate.search.expander import Expander
 from quorate.search.options import SearchOptions
 from quorate.search.results import SearchStats
@@ -143,6 +144,10 @@ class SearchEngine(ABC):
         actions = len(self.kernel.system.actions)
         initial_count = len(self.initial) + sum(self.dropped)
         return SearchStats([0] * actions, [0] * actions, [], self.dropped, initial=initial_count)
+
+    def is_over(self) -> bool:
+        """Return True after the time limit or Ctrl-C."""
+        return Deadline(self.limits.time_left(time.perf_counter() - self.start_time), self.interrupted).is_over()
 
     def check_time_and_memory(self) -> None:
         """Enforce the limits that one block of wide states could exceed many times over."""

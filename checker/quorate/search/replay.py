@@ -77,7 +77,7 @@ class TraceReplayer:
 
     def __init__(self, model: Model, kernel: Kernel, search: SearchEngine, properties: Sequence[Property]) -> None:
         self.model, self.kernel, self.search, self.properties = model, kernel, search, properties
-        self.participants = Participants(model)
+        self.participants = Participants(model, search.is_over)
         # Each state of a path is in two steps, and the paths to witnesses overlap.
         remember = functools.lru_cache(maxsize=1024)
         self._encode = remember(kernel.codec.encode)
@@ -213,6 +213,7 @@ class TraceReplayer:
 
     def _replay_step(self, old: State, new: State) -> Transition:
         """Return the transition from `old` to `new` in CPython, of the action that the kernel takes."""
+        abort_if_overdue()
         # Equal states may differ in their version counters, and then so do their successors.
         return self._find_step(old, new) if old._has_versions else self._known_step(old, new)
 

@@ -28,5 +28,9 @@ def covering_lines(covering: Covering, *, has_trace: bool) -> list[str]:
 def format_covering_details(covering: Covering) -> str:
     parts = {"messages": covering.messages, "tallies": covering.tallies, "dead fields": covering.dead_fields}
     reduced = [f"{noun}: {', '.join(names)}" for noun, names in parts.items() if names]
+    if covering.round_variables:
+        reduced.append(f"round by round: {', '.join(covering.round_variables)}")
+    elif covering.round_obstacle is not None:
+        reduced.append(f"not round by round, because {covering.round_obstacle.reason()}")
     confirmed = [f"confirmed on {covering.confirmed:,} states of the unreduced model"] if covering.confirmed else []
-    return "; ".join([f"{covering.kept:,} states kept after round {covering.rounds}", *reduced, *confirmed])
+    return "; ".join([f"{covering.kept:,} states kept after pass {covering.rounds}", *reduced, *confirmed])

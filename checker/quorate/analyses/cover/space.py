@@ -131,7 +131,7 @@ class CoveredSpace(SearchEngine):
     def run_ahead(self, pool: Executor) -> None:
         """Start the next call of `advance` on another thread, if it only runs native code. Until that call, the search
         can only be closed."""
-        if self.cover.engine.round and (self.liveness is None or not self._is_turn_of(self.liveness)):
+        if self.cover.engine.passes and (self.liveness is None or not self._is_turn_of(self.liveness)):
             self._prepare_turn()
             self.cover.run_ahead(pool, self.limits.max_states or sys.maxsize, self._slice_work)
 
@@ -236,7 +236,7 @@ class CoveredSpace(SearchEngine):
         engine = self.cover.engine
         counts = engine.depth, self.generated, self.state_count, self.frontier_size
         return Progress(
-            *counts, seconds, self.state_count / seconds, self.memory_bytes, covering_round=engine.round or 1
+            *counts, seconds, self.state_count / seconds, self.memory_bytes, covering_round=engine.passes or 1
         )
 
     # -- results
@@ -247,7 +247,7 @@ class CoveredSpace(SearchEngine):
 
     @property
     def frontier_size(self) -> int:
-        return 0 if self.is_complete else self.cover.engine.stored - self.cover.engine.position
+        return 0 if self.is_complete else self.cover.engine.frontier.size
 
     @property
     def generated(self) -> int:
@@ -277,7 +277,7 @@ class CoveredSpace(SearchEngine):
         return Covering(
             stored=self.state_count,
             kept=self.state_count - engine.stored + engine.store.kept,
-            rounds=engine.round or 1,
+            rounds=engine.passes or 1,
             messages=tuple(map(plan.name, plan.channels)),
             exact_messages=tuple(plan.kept),
             tallies=tuple(map(plan.name, plan.tallies)),
@@ -285,6 +285,8 @@ class CoveredSpace(SearchEngine):
             needless_capacities=needless_capacities(self.model),
             confirmed=self.confirmed + (self.liveness.confirmed if self.liveness else 0),
             is_shortest=self.traces.is_shortest and not self._violates_liveness,
+            round_variables=self.cover.round_variables,
+            round_obstacle=self.cover.round_obstacle,
         )
 
     def has_only_one_state(self) -> bool:

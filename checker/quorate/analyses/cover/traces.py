@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 from contextlib import closing
 
 from quorate.analyses.cover.refusals import refusal
+from quorate.analyses.cover.round_order import sort_by_round
 from quorate.analyses.simulate.shrink import MAX_SHORTCUT_STATES, WalkFailure, remove_needless_steps, shrink_failure
 from quorate.compiler.check_declarations import declaration_span
-from quorate.host.deadline import Deadline
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.search.bfs import BreadthFirstSearch
@@ -47,10 +46,6 @@ class CoverTraces:
         # Like the exact search, ignore the errors of an invariant that is known to be violated.
         violated = {f.number for f in failures if f.kind == IN_STATE and f.value == FALSE}
         return [f for f in failures if f.kind != IN_STATE or f.value == FALSE or f.number not in violated]
-
-    def _is_over(self) -> bool:
-        space = self.space
-        return Deadline(space.limits.time_left(time.perf_counter() - space.start_time), space.interrupted).is_over()
 
     def _is_undecided(self, finding: CoverFinding) -> bool:
         """Return True if the exact search may never meet a finding. It stops evaluating a goal once that is reached,
@@ -106,7 +101,10 @@ class CoverTraces:
             self._refuse(failures[0])
         shortest = {identity_of(item.violation): item for item in shallow}
         for identity, item in {identity_of(item.violation): item for item in (*wanted, *witnesses)}.items():
-            self._record(shortest.get(identity) or self._shorten(item))
+            short = shortest.get(identity) or self._shorten(item)
+            self._record(
+                sort_by_round(self.model, self.space.kernel, self.cover.layout.plan, short, self.space.is_over)
+            )
 
     @property
     def _wants_its_own(self) -> bool:
@@ -117,7 +115,7 @@ class CoverTraces:
         """Return what a small exact search finds. Its paths are shortest."""
         space = self.space
         limits = Limits(MAX_SHORTCUT_STATES, max_depth, max_memory=space.limits.max_memory)
-        options = SearchOptions(limits, self._is_over, keep_going=self._wants_its_own, threads=1)
+        options = SearchOptions(limits, self.space.is_over, keep_going=self._wants_its_own, threads=1)
         with closing(BreadthFirstSearch(space.kernel, space.initial, space.dropped, options)) as exact:
             run_until_stopped(exact.run)
             reached = [Violation("reachable", state, number) for number, state in exact.stats.witnesses.items()]
@@ -126,10 +124,10 @@ class CoverTraces:
     def _shorten(self, failure: WalkFailure) -> WalkFailure:
         kernel = self.space.kernel
         self.is_shortest = False
-        failure = remove_needless_steps(self.model, kernel, self.selected, failure)
+        failure = remove_needless_steps(self.model, kernel, self.selected, failure, self.space.is_over)
         if failure.violation.kind == "reachable":
             return failure
-        shorter = shrink_failure(self.model, kernel, self.selected, failure, deadlock=False, is_over=self._is_over)
+        shorter = shrink_failure(self.model, kernel, self.selected, failure, deadlock=False, is_over=self.space.is_over)
         return shorter if identity_of(shorter.violation) == identity_of(failure.violation) else failure
 
     def _record(self, failure: WalkFailure) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -46,21 +46,45 @@ def shrink_failure(
     is_over: Callable[[], bool] = lambda: False,
 ) -> WalkFailure:
     """Shorten a counterexample found by a random walk, if possible. `safety` lists the compiled safety properties.
-    Once `is_over` returns True, no further shortcut is sought."""
+    Once `is_over` returns True, it is not shortened further."""
     failure = _shrink_by_shortcuts(kernel, failure, deadlock, is_over)
-    shorter = remove_needless_steps(model, kernel, safety, failure)
+    shorter = remove_needless_steps(model, kernel, safety, failure, is_over)
     return (
         _shrink_by_shortcuts(kernel, shorter, deadlock, is_over) if len(shorter.path) < len(failure.path) else failure
     )
 
 
 def remove_needless_steps(
-    model: Model, kernel: Kernel, safety: Sequence[Property], failure: WalkFailure
+    model: Model, kernel: Kernel, safety: Sequence[Property], failure: WalkFailure, is_over: Callable[[], bool]
 ) -> WalkFailure:
     """Remove steps from the path to a violated invariant or a reached goal. Return any other failure as it is."""
-    if failure.violation.kind not in ("invariant", "step_invariant", "reachable"):
+    if failure.violation.kind not in ("invariant", "step_invariant", "reachable") or is_over():
         return failure
-    return _StepRemover(model, kernel, safety, failure).shrink()
+    return _StepRemover(model, kernel, safety, failure).shrink(is_over)
+
+
+def recover_steps(model: Model, kernel: Kernel, path: Sequence[PackedState]) -> tuple[State, list[Transition]]:
+    """Return the first state of a path, and its steps in Python."""
+    start, *targets = (kernel.codec.decode(words, model._meta.variables) for words in path)
+    steps: list[Transition] = []
+    with closing(BreadthFirstSearch(kernel, list(path), [], SearchOptions(Limits(), threads=1))) as search:
+        search.insert_initial_states()
+        old = start
+        for words, new in zip(pairwise(path), targets, strict=True):
+            number = search.expander.action_between(*words)
+            # The kernel names no action if an earlier step from the same state fails.
+            name = None if number is None else kernel.system.actions[number].name
+            step = find_step_between(model, old, new, name)
+            assert step is not None
+            assert step.state is not None
+            steps.append(step)
+            old = step.state
+    return start, steps
+
+
+def repeat_step(model: Model, state: State, original: Transition) -> Transition | None:
+    """Take the action of a step with the same arguments in another state. Return None if it is disabled there."""
+    return next(matching_steps(model, state, StepPattern(original.action, partial(eq, original.arguments))), None)
 
 
 def _shrink_by_shortcuts(
@@ -103,39 +127,23 @@ class _StepRemover:
         self.prop = safety[failure.violation.property]
         self.budget = MAX_REPLAY_STEPS
 
-    def shrink(self) -> WalkFailure:
-        packed = [*self.failure.path, *([self.failure.violation.successor] if self.failure.violation.successor else [])]
-        states = [self.kernel.codec.decode(words, self.model._meta.variables) for words in packed]
-        steps = list(self._recover_transitions(packed, states))
+    def shrink(self, is_over: Callable[[], bool]) -> WalkFailure:
+        successor = self.failure.violation.successor
+        start, steps = recover_steps(self.model, self.kernel, [*self.failure.path, *([successor] if successor else [])])
         index = len(steps) - 1
-        while index >= 0 and self.budget > 0:
+        while index >= 0 and self.budget > 0 and not is_over():
             # A shorter execution in which a condition raises an error does not show the same failure.
             with suppress(ConditionError):
-                steps = self._replay_steps(states[0], steps[:index] + steps[index + 1 :]) or steps
+                steps = self._replay_steps(start, steps[:index] + steps[index + 1 :]) or steps
             index = min(index, len(steps)) - 1
-        return self._pack_failure(states[0], steps)
-
-    def _recover_transitions(self, packed: list[PackedState], states: list[State]) -> Iterator[Transition]:
-        with closing(BreadthFirstSearch(self.kernel, packed, [], SearchOptions(Limits(), threads=1))) as search:
-            search.insert_initial_states()
-            old = states[0]
-            for words, new in zip(pairwise(packed), states[1:], strict=True):
-                number = search.expander.action_between(*words)
-                # The kernel names no action if an earlier step from the same state fails.
-                name = None if number is None else self.kernel.system.actions[number].name
-                step = find_step_between(self.model, old, new, name)
-                assert step is not None
-                assert step.state is not None
-                yield step
-                old = step.state
+        return self._pack_failure(start, steps)
 
     def _replay_steps(self, state: State, steps: Sequence[Transition]) -> list[Transition] | None:
         """Replay the steps that are still enabled and return them up to the violation, or None if none occurs."""
         taken: list[Transition] = []
         for original in steps:
-            pattern = StepPattern(original.action, partial(eq, original.arguments))
             self.budget -= 1
-            step = next(matching_steps(self.model, state, pattern), None)
+            step = repeat_step(self.model, state, original)
             if step is None or step.state is None or step.state._is_identical(state):
                 continue
             is_pruned = violated_constraint(self.model, step.state) is not None

@@ -68,6 +68,16 @@ class WordTable(Generic[T]):
         assert first | second <= LOW_HALF
         return self.item_of_word(first << 32 | second)
 
+    def clear(self) -> None:
+        """Remove all items. Nothing may refer to them or their keys any more."""
+        for position in range(self.size):
+            if self.slots[position]:
+                item: TableItem[T] = reinterpret(self.slots[position] & LOW_HALF)
+                header: Words = reinterpret(item)
+                free_words(header, 1 + item.length)
+                self.slots[position] = 0
+        self.count = 0
+
     def _add(self, key: Words, length: int, digest: int, position: int) -> TableItem[T]:
         reference: int = reinterpret(new_words(1 + length))
         item: TableItem[T] = reinterpret(reference)

@@ -6,13 +6,22 @@ Models need not declare their participants: `node_roles.py` infers them.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
 from quorate.data.property_kinds import TraceKind
-from quorate.data.trace import NO_EXPLANATION, RECIPIENT_FIELDS, Fault, StatePath, StepData, Trace, UnhandledMessage
+from quorate.data.trace import (
+    LONG_RUN,
+    NO_EXPLANATION,
+    RECIPIENT_FIELDS,
+    Fault,
+    StatePath,
+    StepData,
+    Trace,
+    UnhandledMessage,
+)
 from quorate.execution.explanation.explain_violation import with_explanation
 from quorate.execution.explanation.property_read_set import with_property_info
 from quorate.execution.explanation.reason import Reason
@@ -63,11 +72,13 @@ MAX_CONVERTED_STEPS = 1024
 class Participants:
     """The nodes that take part in a model's executions, and a builder of traces that attribute steps to them.
 
-    A sole party owns the steps that belong to no other node.
+    A sole party owns the steps that belong to no other node. Once `is_late` returns True, the steps of a long run lack
+    the facts that only further replays show.
     """
 
-    def __init__(self, model: Model) -> None:
+    def __init__(self, model: Model, is_late: Callable[[], bool] = lambda: False) -> None:
         self._model = model
+        self._is_late = is_late
         self._stuttering: dict[tuple[State, str], set[tuple[Any, ...]]] = {}
         self._types = participant_types(model)
         self._addressed = addressed_types(model)
@@ -115,7 +126,9 @@ class Participants:
         """Convert an execution to a trace. `name` is the property concerned, and `reason` explains its violation."""
         replay_processes(self._model, run)
         converted = (
-            self._step_from(before, step, is_guess=number in run.inferred)
+            self.step_data(step, is_guess=number in run.inferred)
+            if len(run.steps) > LONG_RUN and self._is_late()
+            else self._step_from(before, step, is_guess=number in run.inferred)
             for number, (before, step) in enumerate(zip(run.states, run.steps, strict=False), 1)
         )
         steps = StepData(None, {}, run.start.to_data()), *converted

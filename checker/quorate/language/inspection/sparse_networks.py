@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.data.errors import ParameterError
+from quorate.data.errors import ParameterError, UsageError
 from quorate.language.fair_loss import default_networks
 from quorate.language.networks import SPARSE_SLOTS
 from quorate.language.reserved_names import declaration_error
@@ -21,6 +21,13 @@ def sparse_networks(model: Any) -> dict[str, NetworkType]:
 def fits_kernel(model: Any, state: State) -> bool:
     """Return False if a state has more messages than a kernel has slots for."""
     return all(len(state[name]) <= SPARSE_SLOTS for name in sparse_networks(model))
+
+
+def require_slots(model: Any, state: State, subject: str) -> None:
+    """Raise UsageError unless a state fits a kernel. The message starts with `subject`."""
+    if not fits_kernel(model, state):
+        problem = f"{subject} more than {SPARSE_SLOTS} distinct messages"
+        raise UsageError(problem, hint="give the network a capacity= for all the messages that one run can send")
 
 
 def reject_sparse_networks(model: Any, obstacle: str | None = None) -> None:

@@ -1,4 +1,4 @@
-"""The bits of a plan's cells in a local state, and the engine that starts from them."""
+"""The bits of a plan's cells in a local state, and the conversion of the exact search's states."""
 
 from __future__ import annotations
 
@@ -9,53 +9,34 @@ from dataclasses import replace
 from itertools import takewhile
 from typing import Any
 
-from quorate.codegen.native.primitives import Words, set_bits
-from quorate.codegen.packing.buffers import join_words, split_words
+from quorate.codegen.native.primitives import set_bits
+from quorate.codegen.packing.buffers import join_words
 from quorate.codegen.packing.codec import decode, encode
-from quorate.codegen.packing.layout import WORD, cell_layout, field_offset, occupied_bits, slot_type, state_layout
-from quorate.compiler import ir
-from quorate.language.types import BoolType, NodeType, Type
+from quorate.codegen.packing.layout import cell_layout, field_offset, occupied_bits, slot_type, state_layout
+from quorate.language.types import BoolType, IntType, NodeType, Type
 from quorate.search.cover.accesses import AccessedCell, cells_of
-from quorate.search.cover.engine.antichains import AntichainStore
-from quorate.search.cover.engine.dead_messages import MessageLiveness
-from quorate.search.cover.engine.findings import FindingLog, NetworkLimit
-from quorate.search.cover.engine.liveness_facts import FactSets
-from quorate.search.cover.engine.main_loop import CoverEngine
-from quorate.search.cover.engine.model_code import CHANNEL_BITS, ModelCode
-from quorate.search.cover.engine.moves import MoveFinder
-from quorate.search.cover.engine.parts import CoverActor, CoverState, FieldReset, StateParts
-from quorate.search.cover.engine.symmetry import NodePermutation, SymmetryGroup
-from quorate.search.cover.plan import CoverPlan, is_at_actor
+from quorate.search.cover.engine.model_code import CHANNEL_BITS
+from quorate.search.cover.plan import CoverPlan, type_of
+from quorate.search.cover.round_plan import RoundPlan
 from quorate.search.cover.steps_codegen import StepShapes
 
 ActorName = tuple[Type | None, int]
 """The type and the rank of an actor."""
 
-CHUNK_BITS = 256
+ROUND_VARIABLE = "the round"
+CHUNK_BYTES = 256
 MAX_CACHED_CHUNKS = 20_000
 
 
-class TooManyMessagesError(Exception):
-    """The messages no longer fit the bitsets of an engine."""
-
-
-class TooManyValuesError(Exception):
-    """The tallies of one actor have too many values to be stored as a set."""
-
-
-def _on_message_overflow() -> None:
-    raise TooManyMessagesError
-
-
-def _on_large_closure() -> None:
-    raise TooManyValuesError
-
-
 class CoverLayout:
-    """The layout of a plan's local states, in a search whose symmetry group the `swaps` generate."""
+    """The layout of a plan's local states, in a search whose symmetry group the `swaps` generate.
 
-    def __init__(self, plan: CoverPlan, swaps: Sequence[tuple[NodeType, int]]) -> None:
+    With `rounds`, a local state also has its round. The search may later reset fewer cells, or drop `rounds`.
+    """
+
+    def __init__(self, plan: CoverPlan, swaps: Sequence[tuple[NodeType, int]], rounds: RoundPlan | None) -> None:
         self.plan = plan
+        self.rounds = rounds
         self.swaps = tuple(swaps)
         variables = list(plan.system.variables)
         for index, (name, _) in enumerate(variables):
@@ -63,21 +44,24 @@ class CoverLayout:
             if cells and all(cell in plan.channels for cell in cells):
                 # No code accesses the variable any more, but the others keep their indices.
                 variables[index] = name, BoolType()
+        if rounds is not None:
+            count = max(plan.cells[cell].cardinality for cell in rounds.variables.values())
+            variables.append((ROUND_VARIABLE, IntType(0, count - 1)))
         self.system = replace(plan.system, variables=tuple(variables), temporal=())
         self.local = state_layout(self.system.variables)
         self._full = state_layout(plan.system.variables)
-        kinds = dict.fromkeys(map(_type_of, plan.actors or [None]))
+        kinds = dict.fromkeys(map(type_of, plan.actors or [None]))
         self.actors: list[ActorName] = [
             (kind, rank) for kind in kinds for rank in range(1 if kind is None else kind.cardinality)
         ]
-        self._kept_bits = self._mask(cell for cell in plan.cells if cell not in plan.channels)
+        self.kept_bits = self.mask(cell for cell in plan.cells if cell not in plan.channels)
         self._codes: dict[tuple[int, int], int] = {}
-        self._chunk_codes: dict[tuple[int, int, int], list[int]] = {}
+        self._chunk_codes = functools.lru_cache(MAX_CACHED_CHUNKS)(self._codes_in_chunk)
 
     @property
     def shapes(self) -> StepShapes:
         channels = {cell: self.plan.cells[cell] for cell in self.plan.channels}
-        actors = tuple((actor, self.actors.index((_type_of(actor), 0))) for actor in self.plan.actors)
+        actors = tuple((actor, self.actors.index((type_of(actor), 0))) for actor in self.plan.actors)
         return StepShapes(channels, actors, self.swaps, tuple(self.plan.groups))
 
     # -- masks
@@ -96,100 +80,21 @@ class CoverLayout:
             offsets, size = [kind.element.offsets[part.name]], part.cardinality
         return sum((1 << size) - 1 << self.local.offsets[name] + offset for offset in offsets)
 
-    def _mask(self, cells: Iterable[AccessedCell], rank: int | None = None) -> int:
+    def mask(self, cells: Iterable[AccessedCell], rank: int | None = None) -> int:
         return functools.reduce(operator.or_, (self.cell_mask(cell, rank) for cell in set(cells)), 0)
 
-    def _words(self, mask: int) -> Words:
-        return Words(split_words(mask, self.local.words))
+    @property
+    def round_mask(self) -> int:
+        if self.rounds is None:
+            return 0
+        return _mask_of(self.system.variables[-1][1]) << self.local.offsets[ROUND_VARIABLE]
 
-    def _actor(self, number: int, message_room: int) -> CoverActor:
-        plan = self.plan
-        kind, rank = self.actors[number]
-        view = 0
-        for actor, accesses in zip(plan.actors, plan.accesses, strict=True):
-            if _type_of(actor) == kind:
-                local = [access for access in accesses if access.cell not in plan.channels]
-                view |= self._mask((access.cell for access in local if is_at_actor(access, actor)), rank)
-                view |= self._mask(access.cell for access in local if not is_at_actor(access, actor))
-        resets = []
-        for rule in (rule for rule in plan.dead_fields if plan.owner_type(rule.cell) == kind):
-            role = self.cell_mask(rule.role, rank)
-            view |= role
-            offset = next(set_bits(role))
-            roles = sum(1 << value for value in rule.values)
-            field = self._words(self.cell_mask(rule.cell, rank))
-            resets.append(FieldReset(*divmod(offset, WORD), role >> offset, roles, field))
-        tallies = self._mask((cell for cell in plan.tallies if plan.owner_type(cell) == kind), rank)
-        return CoverActor(number, self._words(view & ~tallies), self._words(tallies), resets, _zeros(message_room))
-
-    # -- symmetry
-
-    def _permutations(self) -> list[NodePermutation]:
-        """Return the group that the swaps generate, in breadth-first order."""
-        swapped: list[ActorName] = [(kind, first + step) for kind, first in self.swaps for step in (0, 1)]
-        points = list(dict.fromkeys([*self.actors, *swapped]))
-        pairs = [(points.index((kind, first)), points.index((kind, first + 1))) for kind, first in self.swaps]
-        members = [NodePermutation(0, 0, Words(), Words(range(len(points))))]
-        numbers = {tuple(members[0].actors): 0}
-        for number, member in enumerate(members):  # the list grows
-            for swap, (low, high) in enumerate(pairs):
-                image = tuple(high if point == low else low if point == high else point for point in member.actors)
-                if image not in numbers:
-                    numbers[image] = len(members)
-                    members.append(NodePermutation(number, swap, Words(), Words(image)))
-                member.following.append(numbers[image])
-        return members
-
-    # -- the engine
-
-    def new_engine(self, code: ModelCode, message_room: int) -> CoverEngine:
-        """Return an engine without states, to be copied into a native program."""
-        plan = self.plan
-        words = self.local.words
-
-        def new_state() -> CoverState:
-            tallies: list[Any] = [None] * len(self.actors)
-            return CoverState(_zeros(words), tallies, _zeros(message_room))
-
-        actors = [self._actor(number, message_room) for number in range(len(self.actors))]
-        members = self._permutations()
-        for actor in actors:
-            actor.images = [actors[members[swap].actors[actor.number]] for swap in members[0].following]
-        maskable = _zeros(message_room)
-        always_live = _zeros(message_room)
-        limits: dict[int, NetworkLimit] = {}
-        channel_masks: list[list[Words]] = [[]]
-        for cell in plan.channels:
-            channel_masks.append([maskable if cell in plan.maskable else always_live])
-            if (capacity := plan.capacity(cell.variable)) is not None:
-                limit = limits.setdefault(cell.variable, NetworkLimit(_zeros(message_room), capacity))
-                channel_masks[-1].append(limit.messages)
-        key_mask = self._words(self._kept_bits & ~self._mask(plan.tallies))
-        parts = StateParts(
-            code,
-            actors,
-            key_mask,
-            _zeros(words + 1),
-            channel_masks,
-            message_room,
-            bool(plan.maskable),
-            _on_message_overflow,
-        )
-        counters = [0] * len(plan.actors), [0] * len(self.system.sites)
-        moves = MoveFinder(parts, *counters, _zeros(message_room), _on_large_closure)
-        group = SymmetryGroup(parts, members, _zeros(words * len(members)))
-        bitsets = _zeros(message_room), _zeros(message_room), _zeros(message_room)
-        store = AntichainStore(parts, group, always_live, *bitsets, _zeros(words), new_state(), new_state())
-        liveness = MessageLiveness(parts, moves, maskable, FactSets(parts), _zeros(message_room))
-        log = self._new_log(parts, list(limits.values()))
-        return CoverEngine(parts, moves, store, liveness, log, new_state(), new_state(), new_state())
-
-    def _new_log(self, parts: StateParts, limits: list[NetworkLimit]) -> FindingLog:
-        numbers: dict[str, list[int]] = {"invariant": [], "reachable": [], "step_invariant": [], "constraint": []}
-        for number, prop in enumerate((*self.system.properties, *self.system.constraints)):
-            numbers[prop.kind].append(number)
-        invariants, goals, step_invariants, constraints = numbers.values()
-        return FindingLog(parts, invariants, goals, step_invariants, constraints, [0] * len(constraints), limits)
+    def round_value(self, rounds: RoundPlan, actor: ActorName, local: int) -> int:
+        """Return the value of an actor's round variable in a local state."""
+        cell = rounds.variables[actor[0]]
+        kind: Any = self.plan.cells[cell]
+        mask = self.cell_mask(cell, actor[1])
+        return int(kind.lo) + ((local & mask) >> next(set_bits(mask)))
 
     # -- states of the exact search
 
@@ -202,12 +107,12 @@ class CoverLayout:
         codes = []
         for network, offset, mask in self._network_fields:
             codes += self._codes_in(network, packed >> offset & mask)
-        return local & self._kept_bits, codes
+        return local & self.kept_bits, codes
 
     @functools.cached_property
     def _local_fields(self) -> list[tuple[int, int, int]]:
         """The offset and the mask of each variable that a local state has unchanged, and its offset there."""
-        pairs = zip(self.plan.system.variables, self.system.variables, strict=True)
+        pairs = zip(self.plan.system.variables, self.system.variables, strict=False)
         kept = [(name, kind) for (name, kind), (_, local_kind) in pairs if kind is local_kind]
         return [(self._full.offsets[name], _mask_of(kind), self.local.offsets[name]) for name, kind in kept]
 
@@ -223,16 +128,15 @@ class CoverLayout:
         if not kind.has_bits:
             return [code for element in _slot_contents(kind, bits) if (code := self._code_of(network, element))]
         # The states of a walk differ in few messages, so most chunks of their bitsets recur.
-        codes = []
-        for first in range(0, bits.bit_length(), CHUNK_BITS):
-            chunk = bits >> first & (1 << CHUNK_BITS) - 1
-            if (network, first, chunk) not in self._chunk_codes:
-                if len(self._chunk_codes) >= MAX_CACHED_CHUNKS:
-                    self._chunk_codes.clear()
-                found = (self._code_of(network, first + bit) for bit in set_bits(chunk))
-                self._chunk_codes[network, first, chunk] = list(filter(None, found))
-            codes += self._chunk_codes[network, first, chunk]
-        return codes
+        data = bits.to_bytes(-(-bits.bit_length() // 8), "little")
+        starts = range(0, len(data), CHUNK_BYTES)
+        return [
+            code for first in starts for code in self._chunk_codes(network, first, data[first : first + CHUNK_BYTES])
+        ]
+
+    def _codes_in_chunk(self, network: int, first: int, chunk: bytes) -> list[int]:
+        elements = (8 * first + bit for bit in set_bits(int.from_bytes(chunk, "little")))
+        return [code for element in elements if (code := self._code_of(network, element))]
 
     def _code_of(self, network: int, element: int) -> int:
         if (network, element) not in self._codes:
@@ -250,10 +154,6 @@ class CoverLayout:
         return encode(message._type, message) << CHANNEL_BITS | self.plan.channels.index(cell) + 1
 
 
-def _type_of(actor: ir.Expr | None) -> Type | None:
-    return None if actor is None else actor.type
-
-
 def _mask_of(kind: Type) -> int:
     return (1 << occupied_bits(kind)) - 1
 
@@ -263,7 +163,3 @@ def _slot_contents(kind: Type, bits: int) -> Iterable[int]:
     slots = cell_layout(kind)
     mask = _mask_of(slots.kind)
     return takewhile(bool, (bits >> slots.offset(index) & mask for index in range(slots.count)))
-
-
-def _zeros(count: int) -> Words:
-    return Words([0] * count)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping
 from functools import partial
-from typing import Any
+from typing import NamedTuple
 
 from quorate.codegen.packing.layout import width
 from quorate.compiler import ir
@@ -27,6 +27,18 @@ WRITE_WEIGHT = 10
 """How much more than a read a write suggests that its key is the actor."""
 
 
+class CellUse(NamedTuple):
+    """An access by an action, whose `actor` it has, or by a property."""
+
+    part: ir.ActionIR | ir.PropertyIR
+    actor: ir.Expr | None
+    access: CellAccess
+
+    @property
+    def is_by_step_invariant(self) -> bool:
+        return isinstance(self.part, ir.PropertyIR) and self.part.is_step_invariant
+
+
 class CoverPlan:
     """The way in which the covering search treats each cell of a system.
 
@@ -35,18 +47,18 @@ class CoverPlan:
 
     def __init__(self, system: ir.System, declared: Mapping[str, Type], span_of: Callable[[str], Span | None]) -> None:
         self.system = system
-        self._span_of = span_of
+        self.span_of = span_of
         self.cells = {cell: kind for n in range(len(system.variables)) for cell, kind in cells_of(system, n).items()}
         self.accesses = [find_accesses(system, action) for action in system.actions]
         self.actors = [_choose_actor(accesses) for accesses in self.accesses]
         """The actor of each action, in terms of its arguments. None is the one actor of all other actions."""
-        self._uses = defaultdict[AccessedCell, list[tuple[Any, ir.Expr | None, CellAccess]]](list)
+        self.uses = defaultdict[AccessedCell, list[CellUse]](list)
         for action, actor, accesses in zip(system.actions, self.actors, self.accesses, strict=True):
             for access in accesses:
-                self._uses[access.cell].append((action, actor, access))
+                self.uses[access.cell].append(CellUse(action, actor, access))
         for prop in (*system.properties, *system.constraints):
             for access in find_accesses(system, prop):
-                self._uses[access.cell].append((prop, None, access))
+                self.uses[access.cell].append(CellUse(prop, None, access))
         networks = {n: kind for n, kind in enumerate(declared.values()) if isinstance(kind, NetworkType)}
         self.channels: list[AccessedCell] = []
         """The message types that are compared by inclusion."""
@@ -54,9 +66,9 @@ class CoverPlan:
         for variable, network in networks.items():
             self._classify_messages(variable, network)
         self.maskable = [cell for cell in self.channels if self._may_be_dead(cell)]
-        private = [cell for cell in self.cells if cell.variable not in networks and self._is_private(cell)]
-        self.tallies = [cell for cell in private if _is_collection(self.cells[cell])]
-        self.dead_fields = list(self._find_dead_fields(private))
+        self.private = [cell for cell in self.cells if cell.variable not in networks and self._is_private(cell)]
+        self.tallies = [cell for cell in self.private if _is_collection(self.cells[cell])]
+        self.dead_fields = list(self._find_dead_fields(self.private))
         self.groups = [GroupNumbering()] * len(system.actions)
         """Only liveness under fair loss distinguishes the fairness groups of an action."""
 
@@ -90,33 +102,35 @@ class CoverPlan:
         variable = self.system.variables[cell.variable][0]
         return variable if cell.part is None else f"{variable}.{cell.part}"
 
+    def span_of_use(self, use: CellUse) -> Span | None:
+        return self.span_of(use.part.name) if use.access.site is None else self.system.sites[use.access.site].span
+
     # -- messages
 
     def _classify_messages(self, variable: int, network: NetworkType) -> None:
         name = self.system.variables[variable][0]
         if network.form != "set":
-            self.kept.append(KeptMessages(name, "bag" if network.form == "bag" else "fifo", self._span_of(name)))
+            self.kept.append(KeptMessages(name, "bag" if network.form == "bag" else "fifo", self.span_of(name)))
             return
         obstacles = {cell: self._obstacle(cell) for cell in cells_of(self.system, variable)}
         self.kept += filter(None, obstacles.values())
         qualified = [cell for cell, obstacle in obstacles.items() if obstacle is None]
         if len(self.channels) + len(qualified) > MAX_CHANNELS:
-            self.kept.append(KeptMessages(name, "size", self._span_of(name)))
+            self.kept.append(KeptMessages(name, "size", self.span_of(name)))
         elif self.capacity(variable) is None or self._shows_overflow(variable, qualified):
             self.channels += qualified
         elif qualified:
-            uses = (use for cell in qualified for use in self._uses[cell])
+            uses = (use for cell in qualified for use in self.uses[cell])
             discarder = next((part.name for part, _, access in uses if access.mode == "discard"), "")
-            self.kept.append(KeptMessages(name, "capacity", self._span_of(name), discarder))
+            self.kept.append(KeptMessages(name, "capacity", self.span_of(name), discarder))
 
     def _obstacle(self, cell: AccessedCell) -> KeptMessages | None:
         """Return why a state with more of these messages may not simulate one with fewer, or None if it does."""
-        for part, _, access in self._uses[cell]:
-            if access.mode not in ("add", "discard", "receive"):
-                span = self._span_of(part.name) if access.site is None else self.system.sites[access.site].span
-                return KeptMessages(self.name(cell), "read", span, part.name)
+        for use in self.uses[cell]:
+            if use.access.mode not in ("add", "discard", "receive"):
+                return KeptMessages(self.name(cell), "read", self.span_of_use(use), use.part.name)
         if width(self.cells[cell]) > MAX_MESSAGE_BITS:
-            return KeptMessages(self.name(cell), "size", self._span_of(self.system.variables[cell.variable][0]))
+            return KeptMessages(self.name(cell), "size", self.span_of(self.system.variables[cell.variable][0]))
         return None
 
     def _shows_overflow(self, variable: int, qualified: Collection[AccessedCell]) -> bool:
@@ -126,7 +140,7 @@ class CoverPlan:
         return not self.system.constraints and not any(_may_stop_after_send(a, variable) for a in self.system.actions)
 
     def _is_discarded(self, cell: AccessedCell) -> bool:
-        return any(access.mode == "discard" for _, _, access in self._uses[cell])
+        return any(access.mode == "discard" for _, _, access in self.uses[cell])
 
     def _may_be_dead(self, cell: AccessedCell) -> bool:
         # Even a message that has no effect takes up room.
@@ -134,17 +148,22 @@ class CoverPlan:
 
     # -- private cells
 
+    def foreign_uses(self, cell: AccessedCell) -> list[CellUse]:
+        """Return the accesses to a cell by the steps of actors that do not own it. No actor owns a message."""
+        uses = [use for use in self.uses[cell] if isinstance(use.part, ir.ActionIR)]
+        if isinstance(cell.part, int):
+            return uses
+        if self.owner_type(cell) is None:
+            return [use for use in uses if use.actor is not None]
+        return [use for use in uses if not is_at_actor(use.access, use.actor)]
+
     def _is_private(self, cell: AccessedCell) -> bool:
         """Return True if only the steps of its own actor access a cell."""
-        uses = self._uses[cell]
-        if not uses or isinstance(cell.part, int) or any(isinstance(part, ir.PropertyIR) for part, _, _ in uses):
-            return False
-        if self.owner_type(cell) is None:
-            return all(actor is None for _, actor, _ in uses)
-        return all(is_at_actor(access, actor) for _, actor, access in uses)
+        uses = self.uses[cell]
+        return bool(uses) and not self.foreign_uses(cell) and all(isinstance(use.part, ir.ActionIR) for use in uses)
 
     def _is_role(self, cell: AccessedCell) -> bool:
-        writes = ((access, actor) for _, actor, access in self._uses[cell] if access.mode != "read")
+        writes = ((access, actor) for _, actor, access in self.uses[cell] if access.mode != "read")
         return can_be_role(self.cells[cell]) and all(is_at_actor(access, actor) for access, actor in writes)
 
     def _find_dead_fields(self, private: Collection[AccessedCell]) -> Iterator[DeadField]:
@@ -180,6 +199,10 @@ def _choose_actor(accesses: Collection[CellAccess]) -> ir.Expr | None:
         if access.key is not None:
             weights[access.key] += WRITE_WEIGHT if access.mode == "write" else 1
     return max(weights, key=lambda key: (isinstance(key.type, NodeType), weights[key]), default=None)
+
+
+def type_of(actor: ir.Expr | None) -> Type | None:
+    return None if actor is None else actor.type
 
 
 def is_at_actor(access: CellAccess, actor: ir.Expr | None) -> bool:

@@ -9,11 +9,10 @@ from quorate.codegen.kernel import Kernel
 from quorate.codegen.packing.buffers import join_words
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
-from quorate.data.errors import BUG_REPORT_HINT, InternalError, UsageError
+from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.execution.state_estimation import StepPattern, candidate_steps
-from quorate.language.inspection.sparse_networks import fits_kernel
+from quorate.language.inspection.sparse_networks import require_slots
 from quorate.language.model import Model
-from quorate.language.networks import SPARSE_SLOTS
 from quorate.language.state import State
 from quorate.search.cover.engine.findings import IN_STATE, OVERFLOW, CoverFinding
 from quorate.search.cover.engine.model_code import DISCARD, FIRST_SITE
@@ -90,21 +89,20 @@ class FindingReplayer:
         return None
 
     def _encode(self, state: State) -> PackedState:
-        if not fits_kernel(self.model, state):
-            problem = f"the run that covering has found sends more than {SPARSE_SLOTS} distinct messages"
-            raise UsageError(problem, hint="give the network a capacity= for all the messages that one run can send")
+        require_slots(self.model, state, "the run that covering has found sends")
         return self.kernel.codec.encode(state)
 
     def _expected(self, packed: PackedState, step: PathStep) -> tuple[int, set[int]]:
         """Return the local state and the messages after a step."""
         words = self.search.layout.local.words
-        local, codes = self.search.abstract(packed)
+        local, sent = self.search.layout.split(packed)
+        codes = set(sent)
         actor = step.view.actor
         for mask, bits in (actor.view, step.view.bits), (actor.tally_mask, step.value.bits):
             local = local & ~join_words(mask[:words]) | join_words(bits[:words])
         for change in step.messages[1:]:
             (codes.discard if change & DISCARD else codes.add)(self._messages[change & ~DISCARD].code)
-        return local, codes
+        return self.search.normalize(local), codes
 
     def _site_of_send(self, action: int) -> int:
         networks = {cell.variable for cell in self.search.layout.plan.channels}

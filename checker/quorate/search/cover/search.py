@@ -9,6 +9,7 @@ import sys
 import time
 from array import array
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,12 +18,22 @@ from quorate.codegen.native.primitives import Words
 from quorate.codegen.native.program import WORD, NativeProgram
 from quorate.codegen.packing.buffers import join_words, split_words
 from quorate.codegen.units import SystemSource
+from quorate.data.covering import RoundObstacle
 from quorate.language.types import NodeType
 from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.engine.model_code import FUNCTION_NAMES, ModelCode
 from quorate.search.cover.engine.paths import path_to_finding
-from quorate.search.cover.layout import CoverLayout, TooManyMessagesError, TooManyValuesError
+from quorate.search.cover.engine.rounds import ACTS_IN_OLD_ROUND, LOWERS_RANK, MAY_STOP_UNSEEN, UNDECIDED_STEP_INVARIANT
+from quorate.search.cover.engine_setup import (
+    CannotSortError,
+    CellsMatterError,
+    EngineBuilder,
+    TooManyMessagesError,
+    TooManyValuesError,
+)
+from quorate.search.cover.layout import CoverLayout
 from quorate.search.cover.plan import CoverPlan
+from quorate.search.cover.round_plan import RoundPlan, plan_rounds
 from quorate.search.cover.steps_codegen import emit_model_code
 
 if TYPE_CHECKING:
@@ -40,6 +51,12 @@ WORK_PER_SLICE = 100_000
 """The work between two decisions on whether to continue."""
 POLL_SECONDS = 0.01
 MAX_WORK_PER_POLL = 1 << 13
+ROUND_CAUSES: dict[int, Any] = {
+    LOWERS_RANK: "lowers",
+    ACTS_IN_OLD_ROUND: "old round",
+    MAY_STOP_UNSEEN: "unseen",
+    UNDECIDED_STEP_INVARIANT: "step invariant",
+}
 
 
 class CoveringSearch:
@@ -56,6 +73,7 @@ class CoveringSearch:
         CoverEngine.covers,
         path_to_finding,
     )
+    may_use_rounds = True
 
     def __init__(
         self,
@@ -67,7 +85,9 @@ class CoveringSearch:
         on_growth: Callable[[int], None] = lambda size: None,
     ) -> None:
         self.initial = initial
-        self.layout = CoverLayout(plan, _generators(nodes))
+        rounds = plan_rounds(plan) if self.may_use_rounds else None
+        self.round_obstacle = rounds if isinstance(rounds, RoundObstacle) else None
+        self.layout = CoverLayout(plan, _generators(nodes), rounds if isinstance(rounds, RoundPlan) else None)
         self._cache_dir = cache_dir
         self.poll = poll
         self._on_growth = on_growth
@@ -84,25 +104,62 @@ class CoveringSearch:
         code = ModelCode(self.layout.local.words, len(self.layout.swaps), _PollPacer(self.poll), *functions)
         self.program = NativeProgram(self.entry_points, self._cache_dir)
         room = min(message_room, self._max_room)
-        self.engine = self.program.copy(self.layout.new_engine(code, room))
+        self.engine = self.program.copy(EngineBuilder(self.layout, room).build(code, self.initial))
         self.program.on_growth = self._on_growth
 
     def run(self, max_stored: int, work: int = sys.maxsize) -> bool:
         """Continue until there is a new finding, `max_stored` states, or more `work`. Return True once complete."""
         while True:
             try:
-                if self._ahead is not None:
-                    ahead, self._ahead = self._ahead, None
-                    return ahead.result()
-                for state in () if self.engine.round else self.initial:
-                    self.poll()
-                    self.engine.add_initial(*self._arguments(state))
-                return self.engine.run(max_stored, work)
+                is_complete = self._run_engine(max_stored, work)
+                if is_complete:
+                    self._confirm_budgets()
+                return is_complete
             except TooManyMessagesError:
                 self._restart(2 * self.engine.parts.message_room)
+                continue
             except TooManyValuesError:
                 self.layout.plan.tallies.clear()
-                self._restart(self.engine.parts.message_room)
+            except CellsMatterError as error:
+                self._keep_cells(*error.args)
+            except CannotSortError as error:
+                self._give_up_rounds(*error.args)
+            self._restart(self.engine.parts.message_room)
+
+    def _run_engine(self, max_stored: int, work: int) -> bool:
+        if self._ahead is not None:
+            ahead, self._ahead = self._ahead, None
+            return ahead.result()
+        for state in () if self.engine.passes else self.initial:
+            self.poll()
+            self.engine.add_initial(*self._arguments(state))
+        return self.engine.run(max_stored, work)
+
+    def _confirm_budgets(self) -> None:
+        """Raise CannotSortError if a budget's guard has never pruned. It may do so only for a frozen actor."""
+        moves = self.engine.moves
+        for budget in self.layout.rounds.budgets if self.layout.rounds else ():
+            spenders = [action for action in sorted(budget.actions) if moves.fired[action]]
+            if spenders and not all(moves.pruned[site] for site in budget.pruning_sites):
+                raise CannotSortError(MAY_STOP_UNSEEN, spenders[0])
+
+    def _keep_cells(self, cells: int) -> None:
+        rounds = self.layout.rounds
+        assert rounds is not None
+        reset = tuple(cell for number, cell in enumerate(rounds.reset) if not cells >> number & 1)
+        self.layout.rounds = replace(rounds, reset=reset)
+
+    def _give_up_rounds(self, obstacle: int, number: int) -> None:
+        plan = self.layout.plan
+        name = (plan.system.properties if obstacle == UNDECIDED_STEP_INVARIANT else plan.system.actions)[number].name
+        variables = " or ".join(self.round_variables)
+        self.round_obstacle = RoundObstacle(ROUND_CAUSES[obstacle], name, plan.span_of(name), variables)
+        self.layout.rounds = None
+
+    @property
+    def round_variables(self) -> tuple[str, ...]:
+        rounds = self.layout.rounds
+        return () if rounds is None else tuple(sorted(map(self.layout.plan.name, rounds.variables.values())))
 
     def run_ahead(self, pool: Executor, max_stored: int, work: int) -> None:
         """Start the next call of `run` on another thread. The engine must not be touched until that call."""
@@ -151,10 +208,15 @@ class CoveringSearch:
             return False
 
     def abstract(self, state: Sequence[int]) -> tuple[int, set[int]]:
-        """Return the local state of a packed state with its dead fields reset, and the codes of its messages."""
-        local, codes, count = self._arguments(state)
-        self.engine.load(local, codes, 0)
-        return join_words(local[: self.layout.local.words]), set(codes[:count])
+        """Return the local state of a packed state as the engine stores it, and the codes of its messages."""
+        local, codes = self.layout.split(state)
+        return self.normalize(local), set(codes)
+
+    def normalize(self, local: int) -> int:
+        """Return a local state with its round, and with its dead fields and those of frozen actors reset."""
+        words = _pointer_to(split_words(local, self.layout.local.words))
+        self.engine.load(words, words, 0)
+        return join_words(words[: self.layout.local.words])
 
     def _arguments(self, state: Sequence[int]) -> tuple[Any, Any, int]:
         local, codes = self.layout.split(state)

@@ -6,7 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from quorate import Int, Message, Model, Network, check, init, receive
 from quorate.analyses.cover.space import CoveredSpace
+from quorate.data.errors import UsageError
 from quorate_reports.cli.app import run
 
 pytestmark = pytest.mark.slow
@@ -187,3 +189,37 @@ def test_an_audit_confirms_every_reachable_state(report):
 def test_faults_are_injected(report, faults, verdict):
     data = report("Echo", "--faults", faults)
     assert (data["strategy"], data["verdict"]) == ("cover", verdict)
+
+
+def test_verbose_output_names_the_round_variable(quorate):
+    result = quorate("check", "raft-paper", "--strategy", "cover", "-p", "max_log=1", "-p", "servers=2", "-v")
+    assert "round by round: current_term" in " ".join(result.out.split())
+
+
+def test_an_initial_state_with_too_many_messages_is_refused():
+    class Backlog(Model):
+        Job = Message(number=Int(0, 299), checksum=Int(0, 999))
+        net = Network(Job)
+        highest = Int(0, 299, init=0)
+
+        @init
+        def start(self):
+            for number in range(300):
+                self.net.send(self.Job(number, 0))
+
+        @receive(Job)
+        def work(self, m):
+            self.highest = max(self.highest, m.number)
+
+    with pytest.raises(UsageError, match="an initial state has more than 256"):
+        check(Backlog, strategy="cover")
+
+
+def test_a_long_trace_is_not_saved_after_the_time_limit(quorate, tmp_path, monkeypatch):
+    source = "from quorate import *\nclass M(Model):\n    n = Int(0, 300, init=0)\n"
+    source += "    @action\n    def up(self): self.n += 1\n    @invariant\n    def low(self): return self.n < 250\n"
+    (tmp_path / "m.py").write_text(source)
+    monkeypatch.setattr("quorate_reports.commands.check.run_check.CheckRunner._is_late", lambda *_: True)
+    result = quorate("check", str(tmp_path / "m.py"), "--out", str(tmp_path / "out"))
+    assert result.code == 12
+    assert not list(tmp_path.glob("out/**/*.json"))

@@ -103,7 +103,10 @@ class _RecheckRun:
         """Take the steps of each counterexample."""
         verdicts = (item.verdict for item in self.result.properties)
         for trace in (verdict.trace for verdict in verdicts if isinstance(verdict, Violated)):
-            states = [self.space.interpreter.state_from_data(step.state) for step in trace.steps]
+            states = []
+            for step in trace.steps:
+                self.budget.deadline.check()
+                states.append(self.space.interpreter.state_from_data(step.state))
             for (old, new), step in zip(pairwise(states), trace.steps[1:], strict=True):
                 if not self.space.has_step(old, new, step.action):
                     disagree(f"the counterexample cannot take the step {step.action}", old)

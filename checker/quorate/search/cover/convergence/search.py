@@ -9,7 +9,7 @@ from quorate.search.cover.convergence.fair_loss import FairLossRule
 from quorate.search.cover.convergence.local_graph import LocalGraph, LocalNode
 from quorate.search.cover.convergence.runs import RunSearch
 from quorate.search.cover.engine.main_loop import CoverEngine
-from quorate.search.cover.layout import TooManyMessagesError
+from quorate.search.cover.engine_setup import TooManyMessagesError
 from quorate.search.cover.search import WORK_PER_SLICE, CoveringSearch
 
 
@@ -22,6 +22,7 @@ class LocalGraphSearch(CoveringSearch):
         *(LocalGraph.label, LocalGraph.resting_places, LocalGraph.cycle_through, FairLossRule.resting_nodes),
         *(RunSearch.aim, RunSearch.start, RunSearch.run, RunSearch.found_steps),
     )
+    may_use_rounds = False
 
     def _start(self, message_room: int) -> None:
         super()._start(message_room)

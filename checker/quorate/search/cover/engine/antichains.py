@@ -11,9 +11,11 @@ from quorate.codegen.native.primitives import (
     copy_into,
     copy_of,
     free_words,
+    set_bits,
     words_from,
 )
-from quorate.codegen.native.tables import WordTable
+from quorate.codegen.native.tables import GOLDEN_RATIO, WordTable
+from quorate.search.cover.engine.message_classes import NO_EFFECT, Partition
 from quorate.search.cover.engine.moves import ActorMove
 from quorate.search.cover.engine.parts import CoverState, KeyView, StateParts, TallySet
 from quorate.search.cover.engine.symmetry import IDENTITY, SymmetryGroup
@@ -38,6 +40,7 @@ class StoredState:
     move: ActorMove | None = None
     depth: Small = 0
     expanded_in: Small = 0
+    next_waiting: StoredState | None = None
 
     def is_covered(self) -> bool:
         return self.messages is None
@@ -48,7 +51,8 @@ class Antichain:
     """The states with one canonical `key`, each with a summary of its messages.
 
     `symmetries` are the permutations that leave the key as it is. `live` has the maskable messages that may have an
-    effect from this key on, as known since the round `changed_in`. Antichains share both, so neither may be changed.
+    effect from this key on, as known since the pass `changed_in`. Antichains share both, so neither may be changed.
+    `priority` and `waiting` belong to the `Frontier`.
     """
 
     key: Words
@@ -57,6 +61,8 @@ class Antichain:
     views: list[KeyView]
     changed_in: Small = 0
     is_pruned: bool = False
+    priority: int = 0
+    waiting: StoredState | None = None
     states: list[StoredState] = field(default_factory=list)
     summaries: list[int] = field(default_factory=list)
 
@@ -77,13 +83,15 @@ class KeyOrbit:
 class AntichainStore:
     """All antichains. `always_live` has the messages that are never masked, and `no_messages` is empty.
 
-    `has_masked` is true once a comparison has depended on ignoring a message. The other arguments are scratch space.
+    `classes` has the partition of each view that has one, by its number. `has_masked` is true once a comparison has
+    depended on ignoring a message. The other arguments are scratch space.
     """
 
     parts: StateParts
     group: SymmetryGroup
     always_live: Words
     no_messages: Words
+    classes: list[Partition]
     relevant: Words
     unmasked: Words
     key: Words
@@ -170,7 +178,7 @@ class AntichainStore:
             if antichain.states:
                 self._remove_covered(antichain, state, permutation)
         antichain.states.append(stored)
-        antichain.summaries.append(self._summary(self.masked.messages))
+        antichain.summaries.append(self._summary(antichain, self.masked.messages))
         self.kept += 1
 
     def _remove_covered(self, antichain: Antichain, state: CoverState, permutation: int) -> None:
@@ -197,7 +205,7 @@ class AntichainStore:
         for index in range(len(antichain.states)):
             self.unpack(self.image, antichain.states[index])
             self._mask(antichain, self.image)
-            antichain.summaries[index] = self._summary(self.masked.messages)
+            antichain.summaries[index] = self._summary(antichain, self.masked.messages)
 
     def _mask(self, antichain: Antichain, state: CoverState) -> None:
         self.masked.tallies = state.tallies
@@ -210,36 +218,51 @@ class AntichainStore:
         self.parts.code.spend(1 + len(antichain.states) // 64)
         self.group.permute_messages(self.image.messages, self.masked.messages, permutation)
         self.pending = permutation
-        return self._summary(self.image.messages)
+        return self._summary(antichain, self.image.messages)
 
-    def _summary(self, messages: Words) -> int:
-        """Fold a bitset into one word. The summary of a subset is a subset."""
+    def _summary(self, antichain: Antichain, messages: Words) -> int:
+        """Fold the classes of some relevant messages into one word. The summary of a covered state is a subset."""
         summary = 0
         shift = 1
         for word in range(self.parts.message_words):
-            summary |= messages[word] << shift | messages[word] >> (64 - shift)
+            unique = messages[word] & self.always_live[word]
+            summary |= unique << shift | unique >> (64 - shift)
             shift = (shift + 22) & 63
+            for bit in set_bits(messages[word] & ~unique):
+                for view in antichain.views:
+                    if view.actor.inbox[word] >> bit & 1 and view.number < len(self.classes):
+                        first = self.classes[view.number].class_of(64 * word + bit)
+                        summary |= (first != NO_EFFECT) << (first * GOLDEN_RATIO >> 58)
         return summary
 
     def _covers_image(self, stored: StoredState) -> bool:
         assert stored.messages is not None
         self._count_comparison()
-        small = self.image.messages
-        for word in range(stored.size):
-            if small[word] & ~stored.messages[word] & self.relevant[word]:
-                return False
-        for word in range(stored.size, self.parts.message_words):
-            if small[word] & self.relevant[word]:
-                return False
-        return _are_subsets(self._image_tallies(), stored.tallies)
+        words = self.parts.message_words
+        is_matched = self._matches(stored.antichain, self.image.messages, words, stored.messages, stored.size)
+        return is_matched and _are_subsets(self._image_tallies(), stored.tallies)
 
     def _image_covers(self, stored: StoredState) -> bool:
         assert stored.messages is not None
         self._count_comparison()
-        for word in range(stored.size):
-            if stored.messages[word] & ~self.image.messages[word] & self.relevant[word]:
+        words = self.parts.message_words
+        is_matched = self._matches(stored.antichain, stored.messages, stored.size, self.image.messages, words)
+        return is_matched and _are_subsets(stored.tallies, self._image_tallies())
+
+    def _matches(self, antichain: Antichain, small: Words, small_size: int, large: Words, large_size: int) -> bool:
+        """Return True if each receiver of a relevant message in `small` has an equivalent one in `large`."""
+        for word in range(small_size):
+            missing = small[word] & self.relevant[word]
+            if word < large_size:
+                missing &= ~large[word]
+            if missing & self.always_live[word]:
                 return False
-        return _are_subsets(stored.tallies, self._image_tallies())
+            for bit in set_bits(missing):
+                for view in antichain.views:
+                    has_classes = view.actor.inbox[word] >> bit & 1 and view.number < len(self.classes)
+                    if has_classes and not self.classes[view.number].has_equivalent(64 * word + bit, large, large_size):
+                        return False
+        return True
 
     def _image_tallies(self) -> list[TallySet]:
         """Apply the `pending` permutation to the tallies. Most comparisons fail before they need those."""

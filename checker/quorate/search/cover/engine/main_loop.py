@@ -7,12 +7,18 @@ from dataclasses import dataclass, field
 from quorate.codegen.native.primitives import Words, clear_words, copy_into, copy_of
 from quorate.codegen.native.tables import add_bit, add_bits, intersect
 from quorate.search.cover.engine.antichains import Antichain, AntichainStore, KeyOrbit, StoredState
-from quorate.search.cover.engine.dead_messages import MessageLiveness
+from quorate.search.cover.engine.equivalent_messages import MessageLearner
 from quorate.search.cover.engine.findings import STEP_FAILS, FindingLog
+from quorate.search.cover.engine.frontier import Frontier
 from quorate.search.cover.engine.model_code import FIRST_SITE
 from quorate.search.cover.engine.moves import ActorClosure, ActorMove, MoveFinder
 from quorate.search.cover.engine.parts import CoverState, KeyView, StateParts
+from quorate.search.cover.engine.round_conditions import RoundConditions
 from quorate.search.cover.engine.saturation import saturate
+from quorate.search.cover.engine.unsorted_steps import UnsortedSteps
+
+FIRST_CONFIRMATION = 256
+"""The conditions of rounds are confirmed at this many states, and whenever they double, so that little work is lost."""
 
 
 @dataclass
@@ -23,17 +29,20 @@ class CoverEngine:
     parts: StateParts
     moves: MoveFinder
     store: AntichainStore
-    liveness: MessageLiveness
+    learner: MessageLearner
+    conditions: RoundConditions
+    unsorted: UnsortedSteps
     log: FindingLog
     source: CoverState
     successor: CoverState
     candidate: CoverState
     initial: list[StoredState] = field(default_factory=list)
-    queue: list[StoredState] = field(default_factory=list)
+    frontier: Frontier = field(default_factory=Frontier)
     closures: list[ActorClosure] = field(default_factory=list)
     no_views: list[KeyView] = field(default_factory=list)
-    position: int = 0
-    round: int = 0
+    passes: int = 0
+    opened: int = 0
+    next_confirmation: int = FIRST_CONFIRMATION
     stored: int = 0
     generated: int = 0
     depth: int = 0
@@ -43,24 +52,32 @@ class CoverEngine:
         end = self.parts.code.work + work
         findings = len(self.log.findings)
         while len(self.log.findings) == findings and self.stored < max_stored and self.parts.code.work < end:
-            if self.position < len(self.queue):
-                self.position += 1
-                self.expand(self.queue[self.position - 1])
-            elif self.round == 0 or self.learn():
-                self.start_round()
+            if self.stored >= self.next_confirmation:
+                self.next_confirmation *= 2
+                self.conditions.confirm_order(False)
+            elif self.frontier.size:
+                self.expand(self.frontier.pop())
+            elif self.passes == 0 or self.learn():
+                self.start_pass()
             else:
-                # Only a round that masked no live message has covered every reachable state.
+                # Only a pass that has confused no messages has covered every reachable state.
+                self.conditions.confirm_order(True)
+                self.unsorted.confirm(self.log.step_invariants, self.store.antichains)
                 return True
+        if len(self.log.findings) > findings:
+            self.conditions.confirm_resets()
         return False
 
-    def start_round(self) -> None:
+    def start_pass(self) -> None:
         """Queue again every state that is still kept, and offer the initial states."""
-        self.round += 1
-        self.position = 0
+        self.passes += 1
+        for antichain in self.store.antichains:
+            for state in antichain.states:
+                self.frontier.push(state)
         for initial in self.initial:
             self.store.unpack(self.source, initial)
             self.offer(initial, None)
-            initial.expanded_in = self.round
+            initial.expanded_in = self.passes
 
     def expand(self, source: StoredState) -> None:
         if source.is_covered():
@@ -80,7 +97,7 @@ class CoverEngine:
                     self.log.record(STEP_FAILS, 0, FIRST_SITE + move.effect.site, source, move)
                 else:
                     self.offer(source, move)
-        source.expanded_in = self.round
+        source.expanded_in = self.passes
 
     def offer_sends(self, source: StoredState, closure: ActorClosure) -> None:
         """Offer the moves that only send, but that saturation could not take."""
@@ -99,7 +116,7 @@ class CoverEngine:
                 orbit.checked_from = source.antichain
                 self.log.check_dropped(source, move, self.successor.key)
             return
-        # The successor was covered in an earlier round, and no further message has become live for it.
+        # The successor was covered in an earlier pass, and its messages are still compared in the same way.
         if antichain.changed_in <= source.expanded_in:
             return
         self.generated += 1
@@ -119,27 +136,29 @@ class CoverEngine:
             self.log.check_key(stored)
         self.log.check_capacities(stored, candidate.messages)
         self.store.add(stored, candidate)
-        self.queue.append(stored)
+        self.frontier.push(stored)
         self.stored += 1
         self.depth += stored.depth > self.depth
 
     def learn(self) -> bool:
-        """Return True if the round has masked a message that is live."""
+        """Return True if the pass has treated messages as equivalent that are not."""
         if not self.parts.has_maskable:
             return False
         if not self.store.has_masked:
             # Every message then counts as live, for whoever tests the stored states.
-            add_bits(self.store.always_live, self.liveness.maskable, self.parts.message_words)
+            add_bits(self.store.always_live, self.learner.maskable, self.parts.message_words)
             for antichain in self.store.antichains:
                 self.store.summarize_again(antichain)
             return False
-        self.liveness.learn()
-        if self.update_live_messages():
-            return True
-        if not self.liveness.first_firings:
-            return False
-        self.liveness.learn_first_firings()
-        return self.update_live_messages()
+        self.conditions.confirm_order(False)
+        self.learner.learn()
+        has_changed = False
+        for antichain in self.store.antichains:
+            if antichain.states and self.learner.update(antichain):
+                antichain.changed_in = self.passes + 1
+                self.store.summarize_again(antichain)
+                has_changed = True
+        return has_changed
 
     # -- the details of these steps
 
@@ -148,7 +167,13 @@ class CoverEngine:
         copy_into(self.successor.key, self.source.key, self.parts.code.words)
         if move is not None:
             self.moves.change_key(self.successor.key, move)
+            if self.starts_round():
+                self.moves.rounds.freeze(self.successor.key)
         return self.store.orbit_of(self.successor.key)
+
+    def starts_round(self) -> bool:
+        current = self.moves.rounds.current
+        return current.of(self.successor.key) > current.of(self.source.key)
 
     def canonical_successor(self, orbit: KeyOrbit, move: ActorMove | None) -> CoverState:
         successor = self.successor
@@ -158,15 +183,19 @@ class CoverEngine:
         if move is not None:
             successor.tallies[move.effect.view.actor.number] = move.tallies
             move.effect.change_messages(successor.messages)
+            if self.starts_round():
+                self.moves.rounds.freeze_tallies(successor.key, successor.tallies)
         copy_into(self.candidate.key, orbit.antichain.key, self.parts.code.words)
         self.store.group.permute_messages(self.candidate.messages, successor.messages, orbit.permutation)
         self.store.group.permute_tallies(self.candidate.tallies, successor.tallies, orbit.permutation)
         return self.candidate
 
     def open(self, antichain: Antichain, source: StoredState, move: ActorMove | None) -> None:
-        antichain.changed_in = self.round
+        antichain.changed_in = self.passes
+        self.opened += 1
+        antichain.priority = self.moves.rounds.current.of(antichain.key) << 32 | self.opened
         antichain.is_pruned = self.log.is_pruned(source, move, self.successor.key)
-        self.liveness.update(antichain)
+        self.learner.update(antichain)
 
     def link_views(self, source: StoredState, move: ActorMove) -> None:
         """Record how a move changes what the other actors see. `MoveFinder` does so for its own actor."""
@@ -179,23 +208,18 @@ class CoverEngine:
             if changed and view.actor is not move.effect.view.actor:
                 self.parts.link(view, self.parts.view(view.actor, self.successor.key))
 
-    def update_live_messages(self) -> bool:
-        has_grown = False
-        for antichain in self.store.antichains:
-            if antichain.states and self.liveness.update(antichain):
-                antichain.changed_in = self.round + 1
-                self.store.summarize_again(antichain)
-                has_grown = True
-        return has_grown
-
     # -- states of the model
 
     def load(self, local_state: Words, codes: Words, count: int) -> None:
-        """Make `source` the state that has a local state and `count` messages. This resets its dead fields."""
+        """Make `source` the state that has a local state and `count` messages. This resets its dead fields and
+        those of its frozen actors."""
         parts = self.parts
         state = self.source
         for actor in parts.actors:
             parts.reset_dead_fields(actor, local_state)
+        self.moves.rounds.set_round(local_state)
+        self.moves.rounds.freeze(local_state)
+        for actor in parts.actors:
             parts.members.append(parts.value(actor, local_state))
             state.tallies[actor.number] = parts.tally_set(parts.members)
         intersect(state.key, local_state, parts.key_mask, parts.code.words)

@@ -44,6 +44,7 @@ from quorate.search.cover.engine.model_code import (
     TAKEN,
 )
 from quorate.search.cover.engine.parts import CoverState, KeyView, StateParts, TallySet
+from quorate.search.cover.engine.rounds import RoundOrder
 
 MAX_CLOSURE_VALUES = 1 << 17
 """A closure is built before any of its states is checked, so a huge one would hide even a shallow violation."""
@@ -109,7 +110,10 @@ def _recorded_step(message: int, value: int, effect: MoveEffect | None, record: 
 
 @dataclass
 class LocalState:
-    """A view together with a tally value. `steps` and `pruned` have its steps for all `delivered` messages."""
+    """A view together with a tally value. `steps` and `pruned` have its steps for all `delivered` messages.
+
+    `probed` and `ranked` count the messages that `MessageLearner` and `RoundConditions` have probed in it.
+    """
 
     view: KeyView
     value: Small
@@ -118,6 +122,7 @@ class LocalState:
     steps: list[LocalStep] = field(default_factory=list)
     pruned: list[LocalStep] = field(default_factory=list)
     probed: Small = 0
+    ranked: Small = 0
 
 
 @dataclass
@@ -143,12 +148,16 @@ class MoveFinder:
     """The memoized steps of a model. `fired` and `pruned` count the distinct ones by action and by site."""
 
     parts: StateParts
+    rounds: RoundOrder
     fired: list[int]
     pruned: list[int]
     inbox: Words
     on_large_closure: Callable[[], None]
     local_states: list[LocalState] = field(default_factory=list)
     local_table: WordTable[LocalState] = field(default_factory=WordTable)
+    distinct: list[LocalState] = field(default_factory=list)
+    orbits: WordTable[LocalState] = field(default_factory=WordTable)
+    examined: int = 0
     effect_table: WordTable[MoveEffect] = field(default_factory=WordTable)
     inbox_table: WordTable[ActorClosure] = field(default_factory=WordTable)
     closure_table: WordTable[ActorClosure] = field(default_factory=WordTable)
@@ -264,6 +273,29 @@ class MoveFinder:
             self.local_states.append(item.value)
         return item.value
 
+    def distinct_local_states(self) -> list[LocalState]:
+        """Return the local states in their order, without those that are symmetric to an earlier one."""
+        for index in range(self.examined, len(self.local_states)):
+            local = self.local_states[index]
+            if self.orbits.item_of_pair(local.view.number, local.value).value is None:
+                self.distinct.append(local)
+                self._mark_orbit(local)
+            self.examined += 1
+        return self.distinct
+
+    def _mark_orbit(self, local: LocalState) -> None:
+        self.description.clear()
+        self.description.append(local.view.number << 32 | local.value)
+        while self.description:
+            numbers = self.description.pop()
+            item = self.orbits.item_of_word(numbers)
+            if item.value is None:
+                item.value = local
+                self.parts.code.spend(1)
+                for swap in range(self.parts.code.swaps):
+                    view = self.parts.view_image(self.parts.views[numbers >> 32], swap)
+                    self.description.append(view.number << 32 | self.parts.value_image(numbers & LOW_HALF, swap))
+
     def deliver_new(self, local: LocalState, inbox: Words) -> None:
         for word in range(self.parts.message_words):
             for bit in set_bits(inbox[word] & ~local.delivered[word]):
@@ -272,7 +304,7 @@ class MoveFinder:
 
     def _deliver(self, local: LocalState, message: int) -> None:
         code = self.parts.code
-        end = code.list_steps(local.bits, local.view.actor.number, self.parts.messages[message].code)
+        end = self.rounds.list_steps(local.bits, local.view.actor, message)
         position = 0
         while position < end:
             record = words_from(code.output, position)
@@ -311,7 +343,7 @@ class MoveFinder:
         if record[OUTCOME] == TAKEN:
             for index in range(SUCCESSOR + self.parts.code.words, record[LENGTH]):
                 flag = record[index] & DISCARD
-                description.append(self.parts.message(record[index] ^ flag) | flag)
+                description.append(self.rounds.send(record[index] ^ flag, view.bits) | flag)
                 flags |= flag
         item = self.effect_table.item(words_of(description), len(description))
         if item.value is None:

@@ -14,12 +14,25 @@ NO_MESSAGE = 0
 
 
 @dataclass
-class FieldReset:
-    """A dead field, as masks of the local state. `roles` has a bit for each value of the role in which it is dead."""
+class BitField:
+    """An integer within one word of a local state."""
 
-    role_word: int
-    role_shift: int
-    role_mask: int
+    word: int
+    shift: int
+    mask: int
+
+    def of(self, state: Words) -> int:
+        return state[self.word] >> self.shift & self.mask
+
+    def store(self, state: Words, value: int) -> None:
+        state[self.word] = state[self.word] & ~(self.mask << self.shift) | value << self.shift
+
+
+@dataclass
+class FieldReset:
+    """A dead field, as a mask of the local state. `roles` has a bit for each value of the role in which it is dead."""
+
+    role: BitField
     roles: int
     field_mask: Words
 
@@ -40,12 +53,13 @@ class CoverActor:
 @dataclass
 class KeyView:
     """What one actor sees of a key. `earlier` has the views from which a step has led to this one, if the
-    search has maskable messages."""
+    search has maskable messages. `images` has the view that each swap turns it into, once that is needed."""
 
     number: Small
     actor: CoverActor
     bits: Words
     earlier: list[KeyView] | None = None
+    images: list[KeyView] | None = None
 
 
 @dataclass
@@ -101,8 +115,12 @@ class CoverState:
 
 @dataclass
 class SentMessage:
+    """`orbit` is the first of the symmetric messages. Its `last_round` is the latest in which any of them is sent."""
+
     number: int
     code: int
+    orbit: int = 0
+    last_round: int = 0
     images: list[int] = field(default_factory=list)
 
 
@@ -140,6 +158,7 @@ class StateParts:
         number = self._number_message(code)
         while index < len(self.messages):
             message = self.messages[index]
+            message.orbit = number
             for swap in range(self.code.swaps):
                 message.images.append(self._number_message(self.code.transpose_message(message.code, swap)))
             index += 1
@@ -193,7 +212,12 @@ class StateParts:
         return value.images[swap]
 
     def view_image(self, view: KeyView, swap: int) -> KeyView:
-        return self.view(view.actor.images[swap], self.transposed(view.bits, swap))
+        if view.images is None:
+            images: list[KeyView] = [None] * self.code.swaps  # type: ignore[list-item]
+            for other in range(len(images)):
+                images[other] = self.view(view.actor.images[other], self.transposed(view.bits, other))
+            view.images = images
+        return view.images[swap]
 
     def tally_set(self, members: list[int]) -> TallySet:
         """Return the set of some values, and empty their list."""
@@ -249,8 +273,7 @@ class StateParts:
 
     def reset_dead_fields(self, actor: CoverActor, state: Words) -> None:
         for reset in actor.resets:
-            role = state[reset.role_word] >> reset.role_shift & reset.role_mask
-            if reset.roles >> role & 1:
+            if reset.roles >> reset.role.of(state) & 1:
                 for word in range(self.code.words):
                     state[word] &= ~reset.field_mask[word]
 

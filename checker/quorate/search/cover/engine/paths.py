@@ -63,7 +63,19 @@ class CoverPath:
             self.transpose(member.swap)
             permutation = member.parent
         if stored.move is not None and stored.parent is not None:
+            self.undo_freezing(parent, stored.move.effect.view.actor.number)
             self.undo_if_needed(change_by(stored.parent, parent, stored.move))
+
+    def undo_freezing(self, before: CoverState, mover: int) -> None:
+        """Give each actor that a move has frozen one of the values that it had before the reset."""
+        for actor in range(len(self.values)):
+            sources = before.tallies[actor]
+            if actor != mover and not sources.contains(self.values[actor]):
+                index = 0
+                while self.engine.moves.rounds.frozen_value(sources.values[index]) != self.values[actor]:
+                    index += 1
+                    assert index < sources.size
+                self.values[actor] = sources.values[index]
 
     def undo_if_needed(self, change: StateChange) -> None:
         actor = change.view.actor.number

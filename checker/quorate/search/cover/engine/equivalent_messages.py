@@ -1,0 +1,274 @@
+"""Learning which messages are equivalent, so that a state with one of them covers a state with another.
+
+Two messages are *equivalent* for a receiver if they give it the same successors and sends, or the same errors and
+pruning, now and later. A message is *dead* if it can only send other dead messages, and is then equivalent to none at
+all. Of two states that differ only in votes for an old term, one is enough. Only *maskable* messages are equivalent to
+others: those of a type that no step discards, on a network without a capacity.
+
+The *key* of a state omits its messages and tallies (private collections, such as a candidate's votes). A *view* is the
+part of a key that one actor's steps access, and a *local state* is here a view with one value of that actor's tallies.
+The search starts with every maskable message dead, and corrects that after each *pass*, a search to exhaustion:
+
+1. *Probe*: deliver each message that was ever sent, alone, to each local state. The message *acts* there if it changes
+   that state, fails, is pruned, or sends a message that is not maskable. Otherwise it is live only if a reply is. The
+   *facts* of the view record both cases: "m acts", and the *relay* "m is live if its reply r is". Messages whose steps
+   differ there get different *classes* in the view.
+2. *Propagate*: copy a view's facts and distinctions to each view that leads to it, since a message can wait in the
+   network. Copy their symmetric images to the symmetric views, since the search explores only one of those.
+3. *Update*: derive the live messages of each key from the facts of its views. If a key gains one, or if one of its
+   views has new classes, run another pass.
+
+A step receives at most one message, so probing each alone misses no effect. Once nothing changes, a state can match
+each step of a state that it covers, and no step tells equivalent messages apart again. The stored states then cover
+all reachable ones. They keep their real messages, so an earlier pass may miss states but invents none.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from quorate.codegen.native.primitives import Words, clear_words, set_bits, words_from, words_of
+from quorate.codegen.native.tables import EQUAL, WordTable, add_bit, add_bits, compare_words, has_bit, is_subset
+from quorate.search.cover.engine.antichains import Antichain
+from quorate.search.cover.engine.liveness_facts import FactSet, FactSets
+from quorate.search.cover.engine.message_classes import Partition, Partitions
+from quorate.search.cover.engine.model_code import ACTION, DISCARD, LENGTH, OUTCOME, SITE, SUCCESSOR, TAKEN
+from quorate.search.cover.engine.moves import LocalState, MoveFinder
+from quorate.search.cover.engine.parts import NO_MESSAGE, KeyView, SentMessage, StateParts
+
+FIRST_FIRING = 3
+"""In the description of a step, and beside the outcomes: it fires an action that the search has not yet fired."""
+
+
+@dataclass
+class ViewFacts:
+    """The facts and the classes of a view and of all later ones."""
+
+    view: KeyView
+    fact_set: FactSet
+    classes: Partition
+    has_new_classes: bool = False
+    is_queued: bool = False
+
+
+@dataclass
+class MessageLearner:
+    """The facts of each view, by its number. `classes` has the partitions that comparisons use, by the same numbers.
+
+    They are of the first `classified` messages. `live`, `question` and `first_with_steps` are scratch space.
+    `live_by_facts` memoizes the live messages of a key, and `live_table` interns them.
+    """
+
+    parts: StateParts
+    moves: MoveFinder
+    maskable: Words
+    sets: FactSets
+    partitions: Partitions
+    classes: list[Partition]
+    live: Words
+    views: list[ViewFacts] = field(default_factory=list)
+    live_table: WordTable[Words] = field(default_factory=WordTable)
+    live_by_facts: WordTable[Words] = field(default_factory=WordTable)
+    queue: list[ViewFacts] = field(default_factory=list)
+    question: list[int] = field(default_factory=list)
+    first_with_steps: WordTable[SentMessage] = field(default_factory=WordTable)
+    classified: int = 0
+    classified_states: int = 0
+
+    def learn(self) -> None:
+        """Derive the facts and classes of all local states, messages and steps that the search has met."""
+        local_states = self.moves.distinct_local_states()
+        self._add_views()
+        probed_count = 0
+        # A reply may be a new message, which needs its own probes.
+        while probed_count < len(self.parts.messages):
+            probed_count = len(self.parts.messages)
+            # A message that acts in a later view needs no probe in an earlier one, so the latest come first.
+            for age in range(len(local_states)):
+                self._probe_new_messages(local_states[len(local_states) - 1 - age])
+        if self.classified < len(self.parts.messages):
+            self._forget_classes()
+        for age in range(len(local_states) - self.classified_states):
+            self._classify(local_states[len(local_states) - 1 - age])
+        self.classified_states = len(local_states)
+        self._propagate()
+        for facts in self.views:
+            facts.has_new_classes = self.classes[facts.view.number] is not facts.classes
+            self.classes[facts.view.number] = facts.classes
+
+    def update(self, antichain: Antichain) -> bool:
+        """Derive the live messages of an antichain's key from the facts of its views. Return True if it gains any, or
+        if the last `learn` has changed its classes."""
+        has_new_classes = False
+        self.question.clear()
+        for view in antichain.views:
+            if view.number < len(self.views):  # a view that is newer than the last `learn` has no facts
+                self.question.append(self.views[view.number].fact_set.number)
+                has_new_classes |= self.views[view.number].has_new_classes
+        item = self.live_by_facts.item(words_of(self.question), len(self.question))
+        if item.value is None:
+            item.value = self._live_messages(antichain)
+        has_grown = not is_subset(item.value, antichain.live, self.parts.message_words)
+        antichain.live = item.value
+        return has_grown or has_new_classes
+
+    def _live_messages(self, antichain: Antichain) -> Words:
+        clear_words(self.live, self.parts.message_room)
+        for view in antichain.views:
+            if view.number < len(self.views):
+                acting = self.sets.acting_messages(self.views[view.number].fact_set)
+                add_bits(self.live, acting, self.parts.message_words)
+        has_grown = True
+        while has_grown:
+            has_grown = self._follow_relays(antichain)
+        return self.live_table.item(self.live, self.parts.message_room).key()
+
+    def _follow_relays(self, antichain: Antichain) -> bool:
+        """Add to `live` each message that has a live reply. Return True if there is a new one."""
+        has_grown = False
+        self.parts.code.spend(1)
+        for view in antichain.views:
+            if view.number < len(self.views):
+                for relay in self.views[view.number].fact_set.relays:
+                    if has_bit(self.live, relay.reply) and not has_bit(self.live, relay.message):
+                        add_bit(self.live, relay.message)
+                        has_grown = True
+        return has_grown
+
+    def _add_views(self) -> None:
+        no_facts = self.sets.finish()
+        no_classes = self.partitions.trivial()
+        while len(self.views) < len(self.parts.views):
+            view = self.parts.views[len(self.views)]
+            if self.parts.code.swaps:
+                self.parts.view_image(view, 0)  # This numbers all its images, which need facts too.
+            self.views.append(ViewFacts(view, no_facts, no_classes))
+            self.classes.append(no_classes)
+            self.parts.code.spend(1)
+
+    # -- live messages
+
+    def _probe_new_messages(self, local: LocalState) -> None:
+        first_new = local.probed
+        local.probed = len(self.parts.messages)
+        if first_new == local.probed:
+            return
+        facts = self.views[local.view.number]
+        inbox = local.view.actor.inbox
+        acting = self.sets.acting_messages(facts.fact_set)
+        self.sets.include(facts.fact_set)
+        for word in range(first_new // 64, self.parts.message_words):
+            candidates = inbox[word] & self.maskable[word] & ~acting[word]
+            for bit in set_bits(candidates):
+                message = 64 * word + bit
+                if message >= first_new and self._acts(local, message):
+                    self.sets.add(message, NO_MESSAGE)
+        facts.fact_set = self.sets.finish()
+        self._propagate_from(facts)
+
+    def _acts(self, local: LocalState, message: int) -> bool:
+        """Return True if a message acts in a local state. Otherwise add its replies to the set that is being built."""
+        code = self.parts.code
+        end = self.moves.rounds.list_steps(local.bits, local.view.actor, message)
+        position = 0
+        while position < end:
+            record = words_from(code.output, position)
+            position += record[LENGTH]
+            # An action that fires only for dead messages would be reported as idle.
+            if record[OUTCOME] != TAKEN or not self.moves.fired[record[ACTION]] or self._changes_state(local, record):
+                return True
+            for index in range(SUCCESSOR + code.words, record[LENGTH]):
+                reply = self.moves.rounds.send(record[index] & ~DISCARD, local.bits)
+                # This also catches a discard, since a type that some step discards is not maskable.
+                if not has_bit(self.maskable, reply):
+                    return True
+                self.sets.add(message, reply)
+        return False
+
+    def _changes_state(self, local: LocalState, record: Words) -> bool:
+        successor = words_from(record, SUCCESSOR)
+        self.parts.reset_dead_fields(local.view.actor, successor)
+        return compare_words(successor, local.bits, self.parts.code.words) != EQUAL
+
+    # -- classes
+
+    def _forget_classes(self) -> None:
+        """Start again, since a class can only be split, and a new message could not join it."""
+        self.classified = len(self.parts.messages)
+        self.classified_states = 0
+        for facts in self.views:
+            facts.classes = self.partitions.trivial()
+
+    def _classify(self, local: LocalState) -> None:
+        """Split the classes of a view by the steps that their messages have in one of its local states."""
+        facts = self.views[local.view.number]
+        self.partitions.clear_labels()
+        for word in range(self.parts.message_words):
+            for bit in set_bits(local.view.actor.inbox[word] & self.maskable[word]):
+                message = 64 * word + bit
+                if not facts.classes.is_alone(message) and self._describe_steps(local, message):
+                    item = self.first_with_steps.item(words_of(self.question), len(self.question))
+                    if item.value is None:
+                        item.value = self.parts.messages[message]
+                    self.partitions.labels[message] = item.value.number
+        self.first_with_steps.clear()
+        facts.classes = self.partitions.split(facts.classes)
+
+    def _describe_steps(self, local: LocalState, message: int) -> bool:
+        """Write to `question` all that the search observes of a message's steps. Return False if that is nothing."""
+        code = self.parts.code
+        end = self.moves.rounds.list_steps(local.bits, local.view.actor, message)
+        self.question.clear()
+        position = 0
+        while position < end:
+            record = words_from(code.output, position)
+            position += record[LENGTH]
+            if record[OUTCOME] != TAKEN:
+                self._describe(record[OUTCOME], record[SITE])
+            elif not self.moves.fired[record[ACTION]]:
+                self._describe(FIRST_FIRING, record[ACTION])
+            is_taken = record[OUTCOME] == TAKEN
+            if is_taken and (self._changes_state(local, record) or record[LENGTH] > SUCCESSOR + code.words):
+                self._describe(TAKEN, record[LENGTH])
+                for index in range(SUCCESSOR, record[LENGTH]):
+                    self.question.append(record[index])
+        return len(self.question) > 0
+
+    def _describe(self, kind: int, detail: int) -> None:
+        self.question.append(kind)
+        self.question.append(detail)
+
+    # -- the flow of facts
+
+    def _propagate(self) -> None:
+        # The pass may have found a new step into any view, so even unchanged facts must be copied again.
+        for facts in self.views:
+            self._enqueue(facts)
+        while self.queue:
+            facts = self.queue.pop()
+            facts.is_queued = False
+            self._propagate_from(facts)
+
+    def _propagate_from(self, facts: ViewFacts) -> None:
+        self.parts.code.spend(1)
+        for swap in range(self.parts.code.swaps):
+            image = self.parts.view_image(facts.view, swap)
+            self._add_facts(image, self.sets.image(facts.fact_set, swap), self.partitions.image(facts.classes, swap))
+        if facts.view.earlier is not None:
+            self.parts.code.spend(len(facts.view.earlier))
+            for view in facts.view.earlier:
+                self._add_facts(view, facts.fact_set, facts.classes)
+
+    def _add_facts(self, view: KeyView, fact_set: FactSet, classes: Partition) -> None:
+        facts = self.views[view.number]
+        union = self.sets.union(facts.fact_set, fact_set)
+        meet = self.partitions.meet(facts.classes, classes)
+        if union is not facts.fact_set or meet is not facts.classes:
+            facts.fact_set = union
+            facts.classes = meet
+            self._enqueue(facts)
+
+    def _enqueue(self, facts: ViewFacts) -> None:
+        if not facts.is_queued:
+            facts.is_queued = True
+            self.queue.append(facts)
