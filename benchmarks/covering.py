@@ -1,6 +1,6 @@
-"""Prints the largest cluster that each strategy finishes in a minute, and compares Quorate with SPIN on the same Raft.
+"""Prints the largest size that each strategy finishes in a minute, and compares Quorate with SPIN on the same Raft.
 
-    python benchmarks/covering.py [--max-time TIME] [raft] [paxos] [gossip] [spin]
+    python benchmarks/covering.py [--max-time TIME] [raft] [terms] [paxos] [gossip] [spin]
 
 Every run has one thread and 8 GB. Quorate's times are the CPU seconds of a whole `quorate check`, which compiles the
 model. SPIN's times exclude compilation. `spin` selects the comparison, which has no time limit.
@@ -30,10 +30,11 @@ TIMED_OUT = "out of time"
 PAXOS = HERE.parent / "tests/corpus/full/paxos_single.py"
 ROWS = {
     "raft": (LargeSearch("raft-paper", {"max_term": 2, "max_log": 1, "restarts": False}), "servers"),
+    "terms": (LargeSearch("raft-paper", {"servers": 3, "max_log": 2, "restarts": False}), "max_term"),
     "paxos": (LargeSearch(str(PAXOS), {"fixed": True, "max_round": 2}), "n"),
     "gossip": (LargeSearch(str(HERE / "rumor.py"), {"max_version": 2}), "nodes"),
 }
-"""Each row's search, and the parameter that sets the size of its cluster."""
+"""Each row's search, and the parameter that grows."""
 COMPARED = LargeSearch("raft-paper", {"servers": 3, "max_term": 1, "max_log": 1, "restarts": True})
 
 
@@ -88,11 +89,11 @@ def run_spin(search: LargeSearch, folder: Path, max_time: float | None = None) -
     return Finished(int(stored[1]), seconds, int(float(megabytes[1]) * 2**20))
 
 
-def largest_cluster(row: str, run: Callable[[LargeSearch], Finished]) -> str:
-    """Grow the cluster until a run does not finish. Describe the last finished run, and what stopped the next."""
+def largest_size(row: str, run: Callable[[LargeSearch], Finished]) -> str:
+    """Raise the parameter until a run does not finish. Describe the last finished run, and what stopped the next."""
     search, parameter = ROWS[row]
     largest = "none"
-    size = 2
+    size = 1 if row == "terms" else 2
     while True:
         try:
             finished = run(replace(search, parameters={**search.parameters, parameter: size}))
@@ -108,15 +109,15 @@ def describe(search: LargeSearch) -> str:
 
 
 def print_reach(rows: list[str], folder: Path, max_time: float) -> None:
-    print(f"| largest cluster in {max_time:g} s | {' | '.join(STRATEGIES)} | SPIN |")
+    print(f"| largest size in {max_time:g} s | {' | '.join(STRATEGIES)} | SPIN |")
     print("|---|---|---|---|---|", flush=True)
     for row in rows:
         cells = [describe(ROWS[row][0])]
         for strategy in STRATEGIES:
             run = partial(run_quorate, folder=folder, strategy=strategy, max_time=max_time)
-            cells.append(largest_cluster(row, run))
+            cells.append(largest_size(row, run))
         spin = partial(run_spin, folder=folder, max_time=max_time)
-        cells.append(largest_cluster(row, spin) if row == "raft" else "–")
+        cells.append(largest_size(row, spin) if row in ("raft", "terms") else "–")
         print(f"| {' | '.join(cells)} |", flush=True)
     print()
 
