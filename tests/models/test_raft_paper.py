@@ -46,7 +46,7 @@ def test_a_copy_proves_every_size_by_default_and_keeps_its_big_searches():
 
 
 class CountsStaleReplies(RaftPaper):
-    """It loses an entry only with four terms and two entries."""
+    """It loses an entry only with six terms and two entries."""
 
     def on_append_reply(self, m):
         self.update_term(m.dst, m.term)
@@ -64,19 +64,35 @@ def test_a_deep_bug_violates_a_lemma_in_a_short_run():
     assert obligation.bypass is None
 
 
-@pytest.mark.never_sampled
-def test_a_copy_with_a_false_lemma_is_undecided_and_marks_the_edit(tmp_path):
+def edited_copy(tmp_path, old, new):
     run(tmp_path, "new", "mine", "--like", "raft-paper")
     folder = tmp_path / "mine"
     for command in ["init"], ["add", "."], ["-c", "user.name=T", "-c", "user.email=t@example.org", "commit", "-mx"]:
         subprocess.run(["git", *command], cwd=folder, check=True, capture_output=True)
     model = folder / "raft_paper/model.py"
-    model.write_text(model.read_text().replace("LEADER or m.term < self.current_term[i]:", "LEADER:"))
-    run(folder, "test", "-x", "--only", "proof*", code=Exit.INCONCLUSIVE)
+    assert old in model.read_text()
+    model.write_text(model.read_text().replace(old, new))
+    return folder
+
+
+@pytest.mark.never_sampled
+def test_a_false_lemma_marks_the_edit_and_starts_a_hunt(tmp_path):
+    folder = edited_copy(tmp_path, "LEADER or m.term < self.current_term[i]:", "LEADER:")
+    short_hunt = "from quorate.analyses.suite import hunt; hunt.HUNT_SECONDS = 1; from quorate.__main__ import main"
+    command = [sys.executable, "-c", f"{short_hunt}; main()", "test", "-x", "--only", "proof*"]
+    result = subprocess.run(command, cwd=folder, capture_output=True, text=True)
+    assert result.returncode == Exit.INCONCLUSIVE
+    assert "a hunt in" in result.stdout
     [saved] = folder.glob("quorate-out/*/matches_are_of_this_term.trace.json")
     trace = read_trace(saved)
     assert trace.is_new_step(len(trace.steps) - 1)
     assert saved.with_name("matches_are_of_this_term.svg").is_file()
+
+
+@pytest.mark.full
+def test_a_hunt_finds_a_bug_that_needs_six_terms(tmp_path):
+    folder = edited_copy(tmp_path, "            self.match_index[i] = dict.fromkeys(self.Server, 0)\n", "")
+    assert "max_term=6" in run(folder, "test", "-x", code=Exit.SAFETY)
 
 
 @pytest.mark.full

@@ -81,4 +81,4 @@ def test_readme_protocol_change_is_current(quorate, repository, monkeypatch):
 
 def test_regression_testing_guide_output_is_current(quorate, repository, monkeypatch):
     guide = (repository / "docs/how-to/regression-test.md").read_text()
-    assert follow(guide, Path("raft_paper/model.py"), quorate, monkeypatch) == [0, 10, 0, 0, 12, 20, 10]
+    assert follow(guide, Path("raft_paper/model.py"), quorate, monkeypatch) == [0, 10, 0, 0, 12, 12, 10]

@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.analyses.check.check import check
+from quorate.analyses.hunt.more_rounds import plan_more_rounds
 from quorate.analyses.hunt.novelty import NoveltySearch
 from quorate.analyses.hunt.plan import Strategy, Values, plan_hunt
 from quorate.analyses.simulate.simulate import simulate
@@ -35,13 +36,16 @@ HISTORY_SHARE = 0.25
 @dataclass(frozen=True)
 class HuntResult:
     """The outcome of a hunt. `violation` is the violated check, if `strategy` found one at the parameter
-    `values`. `instances` counts the assignments that were tried."""
+    `values`. `instances` counts the assignments that were tried. Of the searches with more rounds, `covered` has
+    the values of those that finished, and `unfinished` those of the last one if it did not."""
 
     instances: int
     seconds: float
     violation: CheckResult | None = None
     strategy: Strategy | None = None
     values: Values | None = None
+    covered: tuple[Values, ...] = ()
+    unfinished: Values | None = None
 
 
 def hunt(
@@ -51,6 +55,7 @@ def hunt(
     *,
     properties: Sequence[str] | None = None,
     covers: bool = False,
+    starts: Sequence[Values] = (),
     deadline: Deadline,
     on_progress: Callable[[str], None] = lambda line: None,
 ) -> HuntResult:
@@ -58,16 +63,58 @@ def hunt(
 
     The parameters `free` are raised beyond the assignments `searched`, and the others keep their values in `build`.
     Like the goals of a proof, `properties` may name lemmas. `covers` replaces the exact searches by covering.
+    The covering searches `starts`, each with the values of all parameters, are first repeated with more rounds.
     """
     plan = plan_hunt(build.model, free, searched, covers=covers)
     # History variables multiply the states, so the goals that do not read them are searched without them.
     plain, over_history = _split_goals(build.model, properties)
+    deep = _search_more_rounds(build, plain, free, starts, deadline, on_progress)
+    if deep.violation is not None:
+        return deep
     reserved = HISTORY_SHARE if over_history else 0.0
-    first = _run_plan(build, plain, plan, deadline.share(1 - reserved), on_progress)
-    if first.violation is not None:
-        return first
-    second = _run_plan(build, over_history, plan, deadline, on_progress)
-    return replace(second, instances=max(first.instances, second.instances), seconds=first.seconds + second.seconds)
+    result = _run_plan(build, plain, plan, deadline.share(1 - reserved), on_progress)
+    if result.violation is None:
+        second = _run_plan(build, over_history, plan, deadline, on_progress)
+        result = replace(
+            second, instances=max(result.instances, second.instances), seconds=result.seconds + second.seconds
+        )
+    result = replace(result, instances=deep.instances + result.instances, seconds=deep.seconds + result.seconds)
+    return replace(result, covered=deep.covered, unfinished=deep.unfinished)
+
+
+def _search_more_rounds(
+    build: ModelBuild,
+    safety: Sequence[str],
+    free: Collection[str],
+    starts: Sequence[Values],
+    deadline: Deadline,
+    on_progress: Callable[[str], None],
+) -> HuntResult:
+    """Give each search with more rounds a short slice, and the last one all the time that remains."""
+    started = time.process_time()
+    build = build.with_selected_lemmas(safety)
+    plan = plan_more_rounds(build, free, safety, starts) if safety and starts else []
+    outcome = HuntResult(instances=0, seconds=0.0)
+    for values in plan:
+        if deadline.is_over():
+            break
+        on_progress(describe_search(Strategy.COVERING, values))
+        seconds = deadline.seconds_left if values is plan[-1] else FIRST_SLICES[Strategy.COVERING]
+        try:
+            result = run_strategy(
+                build.with_parameters(values), safety, Strategy.COVERING, seconds, deadline.interrupted
+            )
+        except (LoadError, ParameterError, UsageError):
+            continue
+        outcome = replace(outcome, instances=outcome.instances + 1)
+        if _is_bug(result):
+            outcome = replace(outcome, violation=result, strategy=Strategy.COVERING, values=values)
+            break
+        if not isinstance(result.verdict, Inconclusive | Violated):
+            outcome = replace(outcome, covered=(*outcome.covered, values))
+        elif values is plan[-1]:
+            outcome = replace(outcome, unfinished=values)
+    return replace(outcome, seconds=time.process_time() - started)
 
 
 def _split_goals(model: Model, names: Sequence[str] | None) -> tuple[list[str], list[str]]:
@@ -119,7 +166,11 @@ def _run_plan(
 
 
 def describe_search(strategy: Strategy, values: Values) -> str:
-    return f"{strategy.value} with {', '.join(f'{name}={value}' for name, value in values.items())}"
+    return f"{strategy.value} with {describe_values(values)}"
+
+
+def describe_values(values: Values) -> str:
+    return ", ".join(f"{name}={value}" for name, value in values.items())
 
 
 def _is_bug(result: CheckResult) -> bool:

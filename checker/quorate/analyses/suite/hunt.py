@@ -26,20 +26,28 @@ from quorate.language.derived.waivers import without_rules
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
 
-HUNT_SECONDS = 120.0
+HUNT_SECONDS = 150.0
 """The CPU time for all hunts of a run. A check's `max_time` lowers it."""
 LIVENESS_SHARE = 0.25
 """The part of that time that the hunts for safety violations leave to those for liveness, if there are any."""
-EDIT_SHARE = 0.25
+EDIT_SHARE = 0.2
 """The part of that time for edits, which are weaker evidence of a bug than a lost proof."""
 
 
 class BugHunter:
-    """The hunts of one run. `notes` describes those that found nothing, and `failure` one that failed."""
+    """The hunts of one run. `checks` are all those of its suites, even if they were not selected or did not run.
+
+    `notes` describes the hunts that found nothing, and `failure` one that failed.
+    """
 
     def __init__(
-        self, outcomes: Sequence[CheckOutcome], interrupted: Callable[[], bool], on_progress: Callable[[str], None]
+        self,
+        outcomes: Sequence[CheckOutcome],
+        checks: Sequence[SuiteCheck],
+        interrupted: Callable[[], bool],
+        on_progress: Callable[[str], None],
     ) -> None:
+        self.searches = [check for check in checks if isinstance(check, SearchCheck) and not check.is_big]
         self.outcomes = outcomes
         self.interrupted = interrupted
         self.on_progress = on_progress
@@ -150,7 +158,7 @@ class BugHunter:
             self.notes.append("the hunt for a bug was cut short")
             return None
         # Imported lazily because a passing run does not need them.
-        from quorate.analyses.hunt.hunt import hunt
+        from quorate.analyses.hunt.hunt import describe_values, hunt
         from quorate.analyses.hunt.lassos import hunt_lasso
         from quorate.compiler.build import ModelBuild
 
@@ -170,24 +178,35 @@ class BugHunter:
             if waived and not safety:
                 return None
             searched = self._searched_values(start)
+            starts = self._covered_values(check) if start.is_lost_proof else []
             result = hunt(
-                build, free, searched, properties=safety, covers=covers, deadline=deadline, on_progress=report
+                build,
+                free,
+                searched,
+                properties=safety,
+                covers=covers,
+                starts=starts,
+                deadline=deadline,
+                on_progress=report,
             )
         self.seconds_left -= result.seconds
         if result.violation is None:
             instances = pluralize(result.instances, "configuration")
             target = f" of {join_names(liveness)}" if liveness else ""
-            self.notes.append(f"a hunt in {instances} with larger {join_names(free)} found no violation{target}")
+            reach = [f"it searched {describe_values(values)} completely" for values in result.covered]
+            reach += [f"it could not finish {describe_values(result.unfinished)}"] if result.unfinished else []
+            note = f"a hunt in {instances} with larger {join_names(free)} found no violation{target}"
+            self.notes.append("; ".join([note, *reach]))
             return None
         forbid_abort()
         assert result.values is not None
-        parameters = {**check.parameters, **{name: str(value) for name, value in result.values.items()}}
+        parameters = {**check.parameters, **{name: _as_text(value) for name, value in result.values.items()}}
         trace = result.violation.trace
         violated = () if trace is None or trace.property is None else (trace.property,)
         search = SearchCheck(
             check.model, parameters=parameters, faults=check.faults, origin=check.origin, properties=violated
         )
-        search = replace(search, strategy="cover" if covers else "exact")
+        search = replace(search, strategy="exact" if result.violation.covering is None else "cover")
         outcome = build_outcome(search, result.violation, baseline_counts(result.violation))
         return replace(
             with_claims(outcome, search.load_instance()),
@@ -199,6 +218,15 @@ class BugHunter:
         """Return True if the suite searches a model only by covering, presumably because no exact search finishes."""
         checks = (outcome.check for outcome in self.outcomes if outcome.check.spec == check.spec)
         return {other.strategy for other in checks if isinstance(other, SearchCheck)} == {"cover"}
+
+    def _covered_values(self, proof: SuiteCheck) -> list[Mapping[str, int]]:
+        """Return the values of all parameters in each covering search of a proof's model."""
+        return [
+            dict(check.load_instance()._meta.parameters_in_use)
+            for check in self.searches
+            if (check.spec, check.faults, check.strategy) == (proof.spec, proof.faults, "cover")
+            if check.verdict != "violated"
+        ]
 
     def _searched_values(self, start: CheckOutcome) -> list[Mapping[str, int]]:
         """Return the integer parameters of each passing search of a check's model or of a subclass."""
@@ -239,10 +267,14 @@ def _unproved_liveness(lost: CheckOutcome) -> list[str]:
     return [name for name in dict.fromkeys(names) if name not in lost.check.origin.notes.design_choices]
 
 
+def _as_text(value: object) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
 def format_check(check: SearchCheck) -> str:
     """Return the `[[check]]` table of a search."""
     values = (
-        f"{name} = {value if value.lstrip('-').isdigit() else json.dumps(value)}"
+        f"{name} = {value if value.lstrip('-').isdigit() or value in ('true', 'false') else json.dumps(value)}"
         for name, value in check.parameters.items()
     )
     lines = ["[[check]]", f"model = {json.dumps(check.model)}", f"parameters = {{ {', '.join(values)} }}"]

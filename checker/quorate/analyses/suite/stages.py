@@ -99,11 +99,10 @@ class SuiteRun:
         with self._step("the search with larger bounds"):
             outcomes = adviser.advise(outcomes)
         outcomes += tuple(map(self._point_at_edit, adviser.bugs))
-        hunter = BugHunter(outcomes, self.interrupted, self.observer.on_hunt)
+        checks = [check for suite in self.baselines.suites for check in suite.checks]
+        hunter = BugHunter(outcomes, checks, self.interrupted, self.observer.on_hunt)
         with self._step("the hunt for a bug"):
-            # The run that violates a lemma is the first failure that `fail_fast` asks for.
-            if not (self.is_stopping and any(outcome.false_lemmas for outcome in outcomes)):
-                outcomes += tuple(map(self._point_at_edit, hunter.find_bugs()))
+            outcomes += tuple(map(self._point_at_edit, hunter.find_bugs()))
             edits = list(find_edited_models(self.baselines.examined))
             bugs = hunter.find_bugs_in_edits(edits, recorded, accepts_uncompared=accepts_losses)
             outcomes += tuple(map(self._point_at_edit, bugs))

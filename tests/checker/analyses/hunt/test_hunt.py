@@ -2,7 +2,23 @@
 
 import pytest
 
-from quorate import Bool, Bound, History, Int, Map, Model, Node, Param, action, invariant, require, within
+from quorate import (
+    Bool,
+    Bound,
+    History,
+    Int,
+    Map,
+    Message,
+    Model,
+    Network,
+    Node,
+    Param,
+    action,
+    invariant,
+    receive,
+    require,
+    within,
+)
 from quorate.analyses.hunt.hunt import hunt
 from quorate.analyses.hunt.novelty import NoveltySearch
 from quorate.analyses.hunt.plan import plan_hunt
@@ -149,3 +165,43 @@ def test_the_goals_may_be_lemmas_with_or_without_history(goals):
         ModelBuild(Recorded), ["max_round"], [{"max_round": 2}], properties=goals, deadline=Deadline(600, never)
     )
     assert result.violation.trace.property == goals[0]
+
+
+class Terms(Model):
+    jobs = Bound(1, minimum=1)
+    max_term = Bound(2, minimum=2)
+    fatal_term = Param(5)
+    is_loud = Param(True)
+    N = Node(2)
+    News = Message(dst=N, term=Int(0, max_term))
+    net = Network(News)
+    term = Map(N, Int(0, max_term), init=0)
+
+    @action(n=N, other=N)
+    def advance(self, n, other):
+        within(self.term[n] < self.max_term)
+        self.term[n] += 1
+        if self.is_loud:
+            self.net.send(self.News(other, self.term[n]))
+
+    @receive(News)
+    def adopt(self, m):
+        self.term[m.dst] = max(self.term[m.dst], m.term)
+
+    @invariant
+    def safe(self):
+        return self.is_loud or all(self.term[n] < self.fatal_term for n in self.N)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fatal_term", [6, 7])
+def test_the_search_with_the_most_rounds_is_repeated_with_six(fatal_term):
+    loud = {"jobs": 2, "max_term": 2, "fatal_term": fatal_term, "is_loud": True}
+    quiet = {"jobs": 1, "max_term": 3, "fatal_term": fatal_term, "is_loud": False}
+    starts = [loud | {"jobs": 1}, loud, quiet]
+    result = hunt(ModelBuild(Terms()), ["jobs", "max_term"], [], covers=True, starts=starts, deadline=Deadline(60))
+    assert result.covered[0] == loud | {"max_term": 3}
+    if fatal_term == 6:
+        assert result.values == quiet | {"max_term": 6}
+    else:
+        assert (result.violation, result.covered[1:]) == (None, (quiet | {"max_term": 6},))
