@@ -23,8 +23,10 @@ from quorate import (
     step_invariant,
     within,
 )
+from quorate.analyses.cover.space import CoveredSpace
 from quorate.codegen.native.program import NativeProgram
 from quorate.data.errors import Exit, InternalError
+from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.verdict import Inconclusive
 from quorate.language.loading.finder import find_model
 from quorate.search.cover.engine.antichains import StoredState
@@ -32,6 +34,7 @@ from quorate.search.cover.engine.equivalent_messages import MessageLearner
 from quorate.search.cover.engine.frontier import Frontier
 from quorate.search.cover.engine.moves import LocalState
 from quorate.search.cover.engine.round_conditions import RoundConditions
+from quorate.search.limits import StopAtLimit
 
 pytestmark = pytest.mark.slow
 MAX_STATES = 20_000
@@ -298,6 +301,65 @@ class StartsAhead(Terms):
         self.mark[p] = 2
 
 
+class DrainsQueue(Terms):
+    """No step sends a ticket, but the order of the receipts still matters."""
+
+    Desk = Node(1)
+    Ticket = Message(src=Desk, dst=Desk, number=Int(0, 1))
+    tickets = Network(Ticket, order="fifo", capacity=2)
+
+    @init(d=Desk)
+    def fill(self, d):
+        self.tickets.send(self.Ticket(d, d, 0))
+        self.tickets.send(self.Ticket(d, d, 1))
+
+    @receive(Ticket, p=Terms.Peer)
+    def draw(self, m, p):
+        require(self.term[p] == 2 - 2 * m.number)
+        self.mark[p] = 1 + m.number
+
+
+class FailsOnlyIfReset(Terms):
+    is_sane = Map(Terms.Peer, Bool(), init=True)
+
+    def enter(self, p, term):
+        if not self.is_sane[p]:
+            self.mark[p] = 2
+        super().enter(p, term)
+
+
+class HasDeadTerm(Model):
+    """An idle peer never reads its term, so the search resets it."""
+
+    Peer = Node(2)
+    News = Message(term=Int(0, 2))
+    net = Network(News)
+    term = Map(Peer, Int(0, 2), init=0)
+    is_busy = Map(Peer, Bool(), init=False)
+    is_done = Map(Peer, Bool(), init=False)
+
+    @action(p=Peer, term=Int(1, 2))
+    def start(self, p, term):
+        require(not self.is_busy[p] and not self.is_done[p])
+        self.term[p] = term
+        self.is_busy[p] = True
+
+    @action(p=Peer)
+    def announce(self, p):
+        require(self.is_busy[p])
+        self.net.send(self.News(self.term[p]))
+
+    @action(p=Peer)
+    def finish(self, p):
+        require(self.is_busy[p])
+        self.is_busy[p] = False
+        self.is_done[p] = True
+
+    @invariant
+    def safe(self):
+        return not any(self.is_busy[p] and self.is_done[p] for p in self.Peer)
+
+
 class AlikeUntilLater(Model):
     """Two offers have the same effect in the first phase, and differ only in the third."""
 
@@ -355,6 +417,8 @@ OUTCOMES = {
     RunsOutOnlyWhenBehind: (HOLDS, "unseen"),
     IsConstrained: (HOLDS, "constraint"),
     Discards: (HOLDS, "discard"),
+    DrainsQueue: (VIOLATED, "shared"),
+    FailsOnlyIfReset: (HOLDS, None),
     StartsAhead: (VIOLATED, None),
     OverflowsLate: (Exit.MODEL_FAULT, None),
 }
@@ -368,6 +432,21 @@ def test_rounds_are_used_only_where_they_change_no_result(model):
     cause = covering.round_obstacle and covering.round_obstacle.cause
     assert (exact.exit_code, cause) == OUTCOMES[model]
     assert covering.round_variables == (() if cause else ("term",))
+
+
+def test_a_dead_field_is_not_a_round_variable():
+    covering = assert_matches_exact(HasDeadTerm, check(HasDeadTerm, strategy="exact", **QUICK)).covering
+    assert (covering.dead_fields, covering.round_variables) == (("term",), ())
+
+
+def test_a_limit_drops_a_finding_that_a_reset_may_have_caused(monkeypatch):
+    def stop_after_a_finding(space):
+        if space.is_running and space.cover.engine.log.findings:
+            raise StopAtLimit(LimitReached("states", space.state_count))
+
+    monkeypatch.setattr("quorate.search.cover.search.MAX_WORK_PER_POLL", 1)
+    monkeypatch.setattr(CoveredSpace, "poll", stop_after_a_finding)
+    assert isinstance(check_cover(FailsOnlyIfReset).verdict, Inconclusive)
 
 
 def test_an_obstacle_to_rounds_names_its_line():

@@ -42,7 +42,7 @@ class CoverTraces:
         self._last_state: int | None = None
 
     def _failures(self) -> list[CoverFinding]:
-        failures = [finding for finding in self.cover.engine.log.findings if finding.value != TRUE]
+        failures = [finding for finding in self.cover.findings if finding.value != TRUE]
         # Like the exact search, ignore the errors of an invariant that is known to be violated.
         violated = {f.number for f in failures if f.kind == IN_STATE and f.value == FALSE}
         return [f for f in failures if f.kind != IN_STATE or f.value == FALSE or f.number not in violated]
@@ -80,7 +80,7 @@ class CoverTraces:
 
     def build(self) -> None:
         """Record the violations and witnesses. Raises UsageError if the only failures are undecided."""
-        findings = self.cover.engine.log.findings
+        findings = self.cover.findings
         if not findings:
             return
         replayer = FindingReplayer(self.model, self.space.kernel, self.cover)

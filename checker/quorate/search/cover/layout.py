@@ -21,7 +21,7 @@ from quorate.search.cover.round_plan import RoundPlan
 from quorate.search.cover.steps_codegen import StepShapes
 
 ActorName = tuple[Type | None, int]
-"""The type and the rank of an actor."""
+"""The type of an actor, and its position among the values of that type. This `rank` is unrelated to rounds."""
 
 ROUND_VARIABLE = "the round"
 CHUNK_BYTES = 256

@@ -3,6 +3,7 @@
 Sorting a run by round swaps steps of different actors, so these must commute unless one sends what the other receives.
 Each cell that steps change must therefore be one of:
 
+* a *channel* from which no step discards;
 * *own*: steps access it only at their actor;
 * *history*: a set to which steps only add;
 * a *budget*: each use is a guard `x < LIMIT` with one limit, directly followed by `x += 1`.
@@ -18,7 +19,7 @@ from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.covering import RoundObstacle
 from quorate.language.types import IntType, SetType, Type
-from quorate.search.cover.accesses import AccessedCell
+from quorate.search.cover.accesses import AccessedCell, is_message_set
 from quorate.search.cover.dead_fields import zero_names_a_node
 from quorate.search.cover.plan import CoverPlan, type_of
 
@@ -66,14 +67,17 @@ def plan_rounds(plan: CoverPlan) -> RoundPlan | RoundObstacle | None:
 
 def choose_round_variables(plan: CoverPlan) -> dict[Type | None, AccessedCell]:
     """Choose the per-actor integer that the most actions access, of those whose highest value a message can carry.
-    Each other type of actor gets its best one with the same highest value. Any choice is sound."""
+    Each other type of actor gets its best one with the same highest value. Any choice is sound except a dead field,
+    whose reset would lower the rank."""
+    actor_types = {actor.type for actor in plan.actors if actor is not None}
+    dead = {rule.cell for rule in plan.dead_fields}
     fields = (part for cell in plan.channels for part in plan.cells[cell].walk())
     carried = {part.hi for part in fields if isinstance(part, IntType)}
     highest = {
         cell: kind.hi
         for cell, kind in plan.cells.items()
         if isinstance(kind, IntType) and kind.cardinality >= MIN_ROUNDS and kind.hi in carried
-        if plan.owner_type(cell) in map(type_of, filter(None, plan.actors)) and _is_changed(plan, cell)
+        if plan.owner_type(cell) in actor_types and _is_changed(plan, cell) and cell not in dead
     }
 
     def importance(cell: AccessedCell) -> tuple[int, int]:
@@ -86,7 +90,10 @@ def choose_round_variables(plan: CoverPlan) -> dict[Type | None, AccessedCell]:
 
 
 def _is_changed(plan: CoverPlan, cell: AccessedCell) -> bool:
-    return any(use.access.mode != "read" for use in plan.uses[cell])
+    # Receiving from a bag or a queue removes the message, but that access counts as a read.
+    is_received = any(action.receives == cell.variable for action in plan.system.actions)
+    is_consumed = is_received and not is_message_set(plan.system.variables[cell.variable][1])
+    return is_consumed or any(use.access.mode != "read" for use in plan.uses[cell])
 
 
 def _obstacles(
@@ -118,8 +125,8 @@ def _is_history(system: ir.System, variable: int) -> bool:
     updates = (node for node in walk_ir(system.actions) if isinstance(node, ir.Update) and node.operator == "add")
     targets = [update.target.type for update in updates if update.target.variable == variable]
     # Whether an addition overflows a capacity would depend on the order.
-    is_unbounded = all(isinstance(kind, SetType) and kind.has_bits for kind in targets)
-    return is_unbounded and len(targets) == _mentions(system.actions, variable)
+    has_no_capacity = all(isinstance(kind, SetType) and kind.has_bits for kind in targets)
+    return has_no_capacity and len(targets) == _mentions(system.actions, variable)
 
 
 def _as_budget(system: ir.System, variable: int) -> Budget | None:

@@ -20,6 +20,7 @@ from quorate.codegen.packing.buffers import join_words, split_words
 from quorate.codegen.units import SystemSource
 from quorate.data.covering import RoundObstacle
 from quorate.language.types import NodeType
+from quorate.search.cover.engine.findings import CoverFinding
 from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.engine.model_code import FUNCTION_NAMES, ModelCode
 from quorate.search.cover.engine.paths import path_to_finding
@@ -155,6 +156,12 @@ class CoveringSearch:
         variables = " or ".join(self.round_variables)
         self.round_obstacle = RoundObstacle(ROUND_CAUSES[obstacle], name, plan.span_of(name), variables)
         self.layout.rounds = None
+
+    @property
+    def findings(self) -> list[CoverFinding]:
+        """The real findings. With rounds, a limit can end the search before it has confirmed the latest ones."""
+        log = self.engine.log
+        return log.findings[: log.confirmed] if self.engine.moves.rounds.ranks else log.findings[:]
 
     @property
     def round_variables(self) -> tuple[str, ...]:

@@ -37,7 +37,7 @@ from quorate.search.cover.engine.moves import LocalState, MoveFinder
 from quorate.search.cover.engine.parts import NO_MESSAGE, KeyView, SentMessage, StateParts
 
 FIRST_FIRING = 3
-"""In the description of a step, and beside the outcomes: it fires an action that the search has not yet fired."""
+"""A tag in the description of a step whose action the search has not yet fired. It differs from every outcome."""
 
 
 @dataclass

@@ -33,7 +33,10 @@ class NetworkLimit:
 
 @dataclass
 class FindingLog:
-    """The conditions of a model by number, and the first finding of each sort. `dropped` counts by constraint."""
+    """The conditions of a model by number, and the first finding of each sort. `dropped` counts by constraint.
+
+    The first `confirmed` findings are known not to result from resetting a cell of a frozen actor.
+    """
 
     parts: StateParts
     invariants: list[int]
@@ -43,6 +46,7 @@ class FindingLog:
     dropped: list[int]
     limits: list[NetworkLimit]
     findings: list[CoverFinding] = field(default_factory=list)
+    confirmed: int = 0
 
     def record(self, kind: int, number: int, value: int, stored: StoredState, move: ActorMove | None) -> None:
         for finding in self.findings:

@@ -66,6 +66,7 @@ class CoverEngine:
                 return True
         if len(self.log.findings) > findings:
             self.conditions.confirm_resets()
+            self.log.confirmed = len(self.log.findings)
         return False
 
     def start_pass(self) -> None:

@@ -22,7 +22,7 @@ from quorate.search.cover.engine.parts import StateParts
 from quorate.search.cover.engine.rounds import ACTS_IN_OLD_ROUND, MAY_STOP_UNSEEN, ActorRank, RoundOrder
 
 ACTS, IS_IDLE = 0, 3
-"""What a step that is neither PRUNED nor FAILED does."""
+"""The kinds of a TAKEN step: it changes the state or sends, or does neither. PRUNED and FAILED are the other kinds."""
 
 
 @dataclass
@@ -57,7 +57,8 @@ class RoundConditions:
     needed_cells: int = 0
 
     def confirm_resets(self) -> None:
-        """Probe the new local states and messages. Afterward, every stored state is known to be reachable."""
+        """Probe the new local states and messages, and record their `receipts`. Restart the search if a reset cell
+        matters. Otherwise every stored state is reachable, apart from the reset cells."""
         if not self.rounds.ranks:
             return
         for local in self.moves.distinct_local_states():

@@ -24,9 +24,10 @@ LOWERS_RANK, ACTS_IN_OLD_ROUND, MAY_STOP_UNSEEN, UNDECIDED_STEP_INVARIANT = rang
 
 @dataclass
 class ActorRank:
-    """The round variable of an actor, and its packed value at rank 0. An actor that is not `ordered` never freezes.
+    """The round variable of an actor, with its packed value `first` at rank 0, and the `highest` possible rank.
 
-    `resets` has the mask of each cell that is reset in a frozen actor, and `reset_mask` their union.
+    An actor never freezes unless it `is_ordered`. `resets` has the mask of each cell that is reset in a frozen actor,
+    and `reset_mask` their union.
     """
 
     variable: BitField
