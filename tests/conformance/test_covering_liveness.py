@@ -221,7 +221,7 @@ def test_merging_networks_changes_no_verdict(model, code):
         assert [bool(item.generated) for item in cover.actions] == [bool(item.generated) for item in exact.actions]
 
 
-def test_a_cycle_of_local_states_is_inconclusive():
+def test_a_cycle_that_replays_fairly_is_a_violation():
     class Blinking(UnfairSend):
         is_on = Bool(init=False)
 
@@ -229,8 +229,87 @@ def test_a_cycle_of_local_states_is_inconclusive():
         def blink(self):
             self.is_on = not self.is_on
 
-    assert check(Blinking, strategy="exact", **QUICK).exit_code == Exit.LIVENESS
-    assert check(Blinking, strategy="cover", **QUICK).verdict.why == MayNotComeToRest(("blink",))
+    trace = check(Blinking, strategy="cover", **QUICK).trace
+    assert [step.action for step in trace.steps[trace.loop + 1 :]] == ["blink", "blink"]
+
+
+class Flapping(Model):
+    """A link flaps until it is repaired."""
+
+    Ping = Message(is_urgent=Bool())
+    net = Network(Ping, loss=False)
+    is_up = Bool(init=False)
+    is_repaired = Bool(init=False)
+
+    @action
+    def flap(self):
+        require(not self.is_repaired)
+        self.is_up = not self.is_up
+
+    @action(fair="weak")
+    def repair(self):
+        self.is_repaired = True
+
+    @eventually
+    def is_done(self):
+        return self.is_repaired
+
+
+class RepairedOnlyWhileUp(Flapping):
+    @action(fair="weak")
+    def repair(self):
+        require(self.is_up)
+        self.is_repaired = True
+
+
+class RepairMayOnlyFlap(Flapping):
+    @action(fair="weak", succeeds=Bool())
+    def repair(self, succeeds):
+        self.is_repaired |= succeeds
+        self.is_up = not self.is_up
+
+
+class RepairMayOnlySend(Flapping):
+    net = Network(Flapping.Ping, loss=True)
+
+    @action(fair="weak", succeeds=Bool())
+    def repair(self, succeeds):
+        self.is_repaired |= succeeds
+        self.net.send(self.Ping(is_urgent=True))
+
+
+class RepairedByMessage(Flapping):
+    """The exit needs a message, so covering cannot rule the cycle out."""
+
+    @action(fair="weak")
+    def repair(self):
+        self.net.send(self.Ping(is_urgent=True))
+
+    @receive(Flapping.Ping, fair="weak")
+    def hear(self, m):
+        self.is_repaired = True
+
+
+@pytest.mark.parametrize(
+    ("model", "code"),
+    [
+        (Flapping, Exit.HOLDS),
+        (RepairedOnlyWhileUp, Exit.LIVENESS),
+        (RepairMayOnlyFlap, Exit.LIVENESS),
+        (RepairMayOnlySend, Exit.LIVENESS),
+    ],
+)
+def test_a_cycle_is_ruled_out_only_if_a_fair_step_must_leave_it(model, code):
+    assert (
+        check(model, strategy="cover", **QUICK).exit_code == check(model, strategy="exact", **QUICK).exit_code == code
+    )
+
+
+def test_an_unfair_cycle_that_remains_is_shown():
+    why = check(RepairedByMessage, strategy="cover", **QUICK).verdict.why
+    assert why == MayNotComeToRest(("flap",))
+    assert why.run.loop is not None
+    assert why.run.reasons == ("this loop is no counterexample, because it starves hear",)
 
 
 def test_fairness_for_only_some_arguments_is_refused():

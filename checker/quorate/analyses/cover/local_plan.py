@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 
 from quorate.compiler import ir
@@ -20,8 +21,11 @@ def local_graph_plan(model: Model, system: ir.System) -> CoverPlan:
     plan = plan_covering(model, replace(system, properties=goals))
     plan.tallies.clear()
     plan.dead_fields.clear()
-    if fair_loss_networks(model._meta.variables):
+    has_loss = bool(fair_loss_networks(model._meta.variables))
+    if has_loss:
         _validate_networks(model, plan)
+    # Without loss, groups only serve to rule out cycles.
+    with nullcontext() if has_loss else suppress(UsageError):
         handlers = [_receives_from_channel(action, plan) for action in system.actions]
         plan.groups = number_groups(system.actions, model._meta.fairness, handlers)
     return plan

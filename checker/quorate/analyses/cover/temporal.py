@@ -11,7 +11,8 @@ while its goal is false. The graph is finite, so a violating run does one of two
 
 * It *comes to rest*: it stays in one waiting node forever. That is fair only if no *forced step*, a step that fairness
   requires, leaves the node. The counterexample is the run to that node, followed by the forced sends.
-* It follows a cycle of pending nodes through a waiting one. The cycle may be unfair or no run, so that is inconclusive.
+* It follows a cycle of pending nodes through a waiting one. `fair_exits.py` rules out most unfair ones. Any
+  other is a violation if CPython finds a real run along it that is fair, and otherwise inconclusive.
 
 If neither is possible, the property holds, unless a bound prunes a step while it is pending. For example, let a fair
 handler set `done`. If the send of its message is unfair, a run can rest in the initial node, which violates "eventually
@@ -25,6 +26,7 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import groupby
 
+from quorate.analyses.cover.cycles import find_cycles
 from quorate.analyses.cover.fair_runs import FairRunAuditor
 from quorate.analyses.cover.forced_steps import ForcedSteps, NetworkOverflowError
 from quorate.analyses.cover.second_opinion import CoverAuditor, disagree
@@ -35,6 +37,8 @@ from quorate.data.reasons.vacuous import PremiseNeverTrue
 from quorate.data.results import CannotFail, PropertyResult
 from quorate.data.verdict import FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
 from quorate.execution.explanation.explain_violation import with_notes
+from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action
+from quorate.language.inspection.sparse_networks import fits_kernel
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.properties.ltl import propositional_premise
@@ -130,8 +134,8 @@ class CoverLiveness:
             return replace(result(verdict), cannot_fail=vacuity if has_passed else None)
         if (yield from self._find_resting_run(waiting)):
             return result(self._verdict_on_resting_run(prop))
-        if cycle := sorted(set(graph.cycle_through(waiting))):
-            return result(Inconclusive(MayNotComeToRest(self._labels(cycle))))
+        if (yield from search.find_run(search.cycling_nodes(waiting))):
+            return result(self._verdict_on_cycle(prop))
         verdict = yield from self._verdict_without_cycle(prop)
         if isinstance(verdict, Inconclusive):
             return result(verdict)
@@ -218,3 +222,25 @@ class CoverLiveness:
         trace = self.replay.lasso_trace(prop, states, loop_start, cycle, last_of_stem=stem)
         note = self.replay.describe_starvation(states, loop_start, cycle)
         return Violated(trace if note is None else with_notes(trace, note))
+
+    def _verdict_on_cycle(self, prop: Property) -> Verdict:
+        """Continue the run that was found within its component. Only a cycle that is fair violates the property."""
+        found = self.search.runs.found
+        assert found is not None
+
+        def is_inside(state: State) -> bool:
+            self.search.poll()
+            fits = fits_kernel(self.model, state)
+            return fits and self.search.is_around(self.space.kernel.codec.encode(state), found.node)
+
+        shortest = None
+        for states, loop, steps in find_cycles(self.model, self._found_states(), is_inside):
+            if not LassoVerdict(prop, self.model, states, loop).is_violated:
+                continue
+            if (starved := find_starved_action(self.model, states, loop, steps)) is None:
+                return Violated(self.replay.lasso_trace(prop, states, loop, steps))
+            if shortest is None:
+                run = self.replay.replay.replay_path(states[: loop + 1]).extended(*steps)
+                trace = self.replay.replay.participants.trace("run", None, run, loop=loop)
+                shortest = replace(trace, reasons=(f"this loop is no counterexample, because it starves {starved}",))
+        return Inconclusive(MayNotComeToRest(self._labels(self.search.actions_around(found.node)), shortest))

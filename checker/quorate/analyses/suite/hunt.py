@@ -6,6 +6,7 @@ import json
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from typing import Any
 
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
 from quorate.analyses.suite.claim import EvidenceKind, rule_of
@@ -219,7 +220,7 @@ class BugHunter:
         checks = (outcome.check for outcome in self.outcomes if outcome.check.spec == check.spec)
         return {other.strategy for other in checks if isinstance(other, SearchCheck)} == {"cover"}
 
-    def _covered_values(self, proof: SuiteCheck) -> list[Mapping[str, int]]:
+    def _covered_values(self, proof: SuiteCheck) -> list[Mapping[str, Any]]:
         """Return the values of all parameters in each covering search of a proof's model."""
         return [
             dict(check.load_instance()._meta.parameters_in_use)

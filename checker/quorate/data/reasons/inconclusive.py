@@ -128,9 +128,13 @@ class TemporalUndecided:
 
 @dataclass(frozen=True)
 class MayNotComeToRest:
-    """A cycle of `actions` in which a property may stay pending. The covering search cannot decide if it is fair."""
+    """A cycle of `actions` in which a property may stay pending. The covering search cannot decide if it is fair.
+
+    `run` is an unfair run along it, if one was found.
+    """
 
     actions: tuple[str, ...]
+    run: Trace | None = field(default=None, compare=False, repr=False)
 
 
 class FormulaTooLong(Fieldless):
@@ -274,7 +278,7 @@ def describe_reason(reason: InconclusiveReason) -> str:
         case TemporalUndecided(run=run) if run is not None:
             return "no violation lies within the bounds, but a run reaches one while the property is pending"
         case MayNotComeToRest(actions):
-            return f"covering decides only runs that come to rest, and {join_names(actions)} may repeat forever"
+            return f"{join_names(actions)} may repeat forever, and covering cannot decide whether that is fair"
         case TemporalUndecided(inner, kind):
             return f"{describe_reason(inner)}; {_describe_undecided(kind)}"
         case FormulaTooLong():

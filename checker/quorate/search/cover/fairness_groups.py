@@ -1,4 +1,4 @@
-"""The numbering of fairness groups, which the covering search needs if messages may be lost."""
+"""The numbering of fairness groups, for the covering search of liveness."""
 
 from __future__ import annotations
 

@@ -70,7 +70,7 @@ class CoverPlan:
         self.tallies = [cell for cell in self.private if _is_collection(self.cells[cell])]
         self.dead_fields = list(self._find_dead_fields(self.private))
         self.groups = [GroupNumbering()] * len(system.actions)
-        """Only liveness under fair loss distinguishes the fairness groups of an action."""
+        """Only liveness distinguishes the fairness groups of an action."""
 
     def owner_type(self, cell: AccessedCell) -> Type | None:
         return actor_type(self.system.variables[cell.variable][1])

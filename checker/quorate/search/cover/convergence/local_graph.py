@@ -44,6 +44,8 @@ class LocalNode:
     may_be_pending: bool = False
     next_edge: int = 0
     component: LocalNode | None = None
+    next_member: LocalNode | None = None
+    may_cycle: bool = False
 
     def is_pending_after(self, was_pending: bool) -> bool:
         return (was_pending or self.starts) and not self.ends
@@ -264,21 +266,9 @@ class LocalGraph:
                 found.append(node)
         return found
 
-    def cycle_through(self, waiting: list[LocalNode]) -> list[int]:
-        """Return the actions inside a cyclic component of pending nodes that has a `waiting` one, if there is any."""
-        self._find_components()
-        actions: list[int] = []
-        for node in waiting:
-            _add_inner_actions(node, actions)
-            if actions:
-                for other in self.nodes:
-                    if other.component is node.component:
-                        _add_inner_actions(other, actions)
-                break
-        return actions
-
-    def _find_components(self) -> None:
-        """Give each pending node a representative of its strongly connected component, by Kosaraju's algorithm."""
+    def find_components(self) -> None:
+        """Give each pending node a representative of its strongly connected component, by Kosaraju's algorithm.
+        `next_member` chains the others to it."""
         finished = self._postorder()
         stack: list[LocalNode] = []
         while finished:
@@ -288,6 +278,9 @@ class LocalGraph:
                 node = stack.pop()
                 if node.may_be_pending and node.component is None:
                     node.component = first
+                    if node is not first:
+                        node.next_member = first.next_member
+                        first.next_member = node
                     for source in node.earlier:
                         stack.append(source)
 
@@ -297,6 +290,7 @@ class LocalGraph:
         for node in self.nodes:
             node.next_edge = 0
             node.component = None
+            node.next_member = None
         for node in self.nodes:
             _enter(node, path)
             while path:
@@ -321,9 +315,3 @@ def _enter(node: LocalNode, path: list[LocalNode]) -> None:
     if node.may_be_pending and node.next_edge == 0:
         node.next_edge = 1
         path.append(node)
-
-
-def _add_inner_actions(node: LocalNode, actions: list[int]) -> None:
-    for edge in node.edges:
-        if edge.target.component is node.component:
-            actions.append(edge.step.action)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Generator, Iterator, Sequence
 
 from quorate.codegen.native.primitives import Words
+from quorate.search.cover.convergence.fair_exits import inner_actions, is_in_component, nodes_on_cycles
 from quorate.search.cover.convergence.fair_loss import FairLossRule
 from quorate.search.cover.convergence.local_graph import LocalGraph, LocalNode
 from quorate.search.cover.convergence.runs import RunSearch
@@ -19,7 +20,8 @@ class LocalGraphSearch(CoveringSearch):
     entry_points = (
         CoverEngine.load,
         *(LocalGraph.add_root, LocalGraph.includes, LocalGraph.find_certain_messages, LocalGraph.nodes_where),
-        *(LocalGraph.label, LocalGraph.resting_places, LocalGraph.cycle_through, FairLossRule.resting_nodes),
+        *(LocalGraph.label, LocalGraph.resting_places, FairLossRule.resting_nodes),
+        *(nodes_on_cycles, is_in_component, inner_actions),
         *(RunSearch.aim, RunSearch.start, RunSearch.run, RunSearch.found_steps),
     )
     may_use_rounds = False
@@ -71,6 +73,20 @@ class LocalGraphSearch(CoveringSearch):
         while not self.runs.run(WORK_PER_SLICE):
             yield
         return self.runs.found is not None
+
+    def cycling_nodes(self, waiting: list[LocalNode]) -> list[LocalNode]:
+        """Return the `waiting` nodes through which a fair run may cycle."""
+        nodes: list[LocalNode] = self.program.call(nodes_on_cycles, self.graph, waiting)
+        return nodes
+
+    def actions_around(self, node: LocalNode) -> list[int]:
+        """Return the actions within the component of one of the `cycling_nodes`."""
+        return sorted(set(self.program.call(inner_actions, node)[:]))
+
+    def is_around(self, state: Sequence[int], node: LocalNode) -> bool:
+        """Return True if a packed state is in the component of one of the `cycling_nodes`."""
+        self.engine.load(*self._arguments(state))
+        return bool(self.program.call(is_in_component, self.graph, self.engine.source, node))
 
     def local_states(self) -> Iterator[Words]:
         return (node.key for node in self.graph.nodes[:] if len(node.actors))
