@@ -1,9 +1,10 @@
-"""Broken variants of `raft-paper`. Each drops one rule of Figure 2 (Ongaro & Ousterhout, 2014)."""
+"""Broken variants of `raft-paper`. Each drops one rule of Figure 2 (Ongaro & Ousterhout, 2014), or stalls."""
 
 from __future__ import annotations
 
-from quorate import violates
+from quorate import Bool, Map, require, violates
 from quorate_models.raft_paper.history import RaftPaper
+from quorate_models.raft_paper.progress import Stable
 
 
 class ForgetsVoteOnRestart(RaftPaper):
@@ -104,3 +105,46 @@ class CommitsEarlierTerms(RaftPaper):
     def may_count_replicas(self, i, n):
         """Count the replicas of any entry (violates 5.4.2)."""
         return True
+
+
+class CommitStopsAtOlderTerm(Stable):
+    """The leader's commit loop stops at an uncommitted entry of an older term, which then blocks all later entries.
+
+    Source: zhebrak/raftos#30
+    """
+
+    expected = violates("command_commits", found_at={"servers": 2}, hidden_at={"servers": 2, "max_log": 1})
+
+    def may_commit(self, i, n):
+        """Test the first uncommitted entry instead of entry n (violates 5.4.2)."""
+        return super().may_commit(i, self.commit_index[i] + 1)
+
+
+class WaitsAfterRestart(Stable):
+    """A restarted server waits for a leader instead of campaigning. Here, the reported long wait is endless.
+
+    Source: databendlabs/openraft@228077a6
+    """
+
+    expected = violates(
+        "command_commits",
+        found_at={"servers": 2, "max_log": 1},
+        hidden_at={"servers": 2, "max_log": 1, "restarts": False},
+    )
+
+    awaits_leader = Map(Stable.Server, Bool(), init=False)
+
+    def restart(self, i):
+        """A server restarts, and starts to wait."""
+        super().restart(i)
+        self.awaits_leader[i] = True
+
+    def on_append_entries(self, m):
+        """A request also ends the wait."""
+        super().on_append_entries(m)
+        self.awaits_leader[m.dst] = False
+
+    def start_election(self, i):
+        """A waiting server never times out (violates 5.2)."""
+        require(not self.awaits_leader[i])
+        super().start_election(i)
