@@ -58,7 +58,8 @@ class StateFlags(enum.IntFlag):
     HAS_STEP = 1
     PRUNED = 2  # a `within` bound pruned a step
     COUNTED = 4  # during expansion only: already counted for the current action, which is split by message type
-    RESTRICTED = 8  # in a graph only: a step is pruned, and not by a `within` that the author wrote
+    RESTRICTED = 8  # in a graph only: a step is pruned, and not by `late=` or a `within` that the author wrote
+    POSTPONED = 16  # in a graph only: `late=` prunes a step
 
 
 class ExpansionStop(enum.IntEnum):

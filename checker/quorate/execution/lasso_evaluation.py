@@ -66,7 +66,11 @@ def _may_change_state(step: Transition, state: State) -> bool:
 
 def non_stuttering_steps(model: Model, state: State) -> Iterator[Transition]:
     """Yield the transitions that may change a state. Only these count as enabled for fairness."""
-    return (step for step in model._interpreter.transitions(state) if _may_change_state(step, state))
+    for step in model._interpreter.transitions(state):
+        outcome = model._interpreter.without_late_bound(step, state)
+        # A postponed step may overflow a network whose capacity relies on `late=`.
+        if outcome is not None and (_may_change_state(outcome, state) or (step.cut and outcome.fault is not None)):
+            yield step
 
 
 def steps_on_path(model: Model, states: Sequence[State], patterns: Iterable[StepPattern]) -> Iterator[Transition]:

@@ -23,7 +23,7 @@ def begin_late_bound(ctx: LoweringContext, action: Action) -> list[ir.Assign]:
     count = length_of(ctx, ir.Variable(bound.kind.contents, ctx.shared.variables.index(bound.network)))
     limit = ir.Const(IntType(bound.limit, bound.limit), bound.limit)
     slot = ctx.new_slot(BOOL)
-    site = ctx.add_site(ir.Site("within", bound.span, is_written=False))
+    site = ctx.add_site(ir.Site("within", bound.span, is_written=False, is_late=True))
     ctx.late_guards = (ir.Guard("within", ir.Local(BOOL, slot), site),)
     return [ir.Assign(slot, ir.Operate(BOOL, "le", (count, limit)))]
 

@@ -408,6 +408,19 @@ class Interpreter:
             sql=tuple(vars(working).get("_sql", ())),
         )
 
+    def is_postponed(self, step: Transition) -> bool:
+        """Return True if the bound `late=` has pruned the step."""
+        bound = self.meta.late_bound
+        return bound is not None and step.cut and step.span == bound.span
+
+    def without_late_bound(self, step: Transition, state: State) -> Transition | None:
+        """Return the outcome that a step from `state` has without `late=`, or None if it is then disabled."""
+        if not self.is_postponed(step):
+            return step
+        action = next(action for action in self.meta.actions if action.name == step.action)
+        # The bound applies only to the kind "action".
+        return self.run_action(replace(action, kind="receive"), step.arguments, state)
+
     def run_body(self, action: Action, view: Any, arguments: Mapping[str, Any], call: Call | None = None) -> None:
         """Run an action's method on a view from `begin_step`. In a transient state (see `late_messages.py`), a step
         that receives no message is pruned at its first send, or else at its end."""

@@ -20,7 +20,7 @@ from quorate.search.batches import MAX_BLOCK_SIZE
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.limits import StopAtLimit
 from quorate.search.liveness.edge_permutations import EdgePermutations
-from quorate.search.liveness.edges_codegen import NO_TARGET, EdgeKernel, assign_labels, message_tables
+from quorate.search.liveness.edges_codegen import NO_TARGET, POSTPONED_BIT, EdgeKernel, assign_labels, message_tables
 from quorate.search.liveness.graph_codegen import EXCLUDED, NO_EDGE, FairnessGoal, GraphKernel, StateMark
 from quorate.search.liveness.sent_messages import sent_messages
 
@@ -82,6 +82,8 @@ class TransitionGraph:
         self.resolve = edge_kernel.resolve
         self.offsets: NDArray[np.uint64] = np.zeros(self.state_count + 1, np.uint64)
         self.live: ByteArray = np.zeros(self.state_count, np.uint8)
+        self._has_late_bound = any(site.is_late for site in search.kernel.system.sites)
+        self._postponed_batches: list[NDArray[np.bool_]] = []
         self._allocate_edges(self._expected_edges())
         self.edge_count = self._list_edges(edge_kernel)
         self.marks: ByteArray = np.zeros(self.state_count, np.uint8)
@@ -160,6 +162,16 @@ class TransitionGraph:
         )
         if missing:
             raise InternalError(f"{missing:,} successors are missing from the visited set", hint=BUG_REPORT_HINT)
+        if self._has_late_bound:
+            origins = np.frombuffer(memoryview(search.expander.scratch_batch.origins), np.uint64, pending)
+            self._postponed_batches.append((origins & np.uint64(POSTPONED_BIT)) != 0)
+
+    def edges_at_other_bounds(self) -> NDArray[np.intp]:
+        """Return the edges that a constraint or any bound but `late=` prunes."""
+        is_pruned = self.targets[: self.edge_count] == NO_TARGET
+        if self._postponed_batches:
+            is_pruned &= ~np.concatenate(self._postponed_batches)
+        return np.flatnonzero(is_pruned)
 
     def lookup_ids(self, rows: NDArray[np.uint64]) -> StateIds:
         """Return the ids of packed states, all of which must be in the visited set."""

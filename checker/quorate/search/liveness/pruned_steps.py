@@ -1,7 +1,8 @@
 """The steps that are pruned while a temporal property is pending.
 
 If such a step has no fairness, and the author's own `within` prunes it, then the explored graph has the same fair
-executions as a model in which the action stops there. Any other pruning leaves the property undecided.
+executions as a model in which the action stops there. `postponed_steps.py` has the rule for `late=`.
+Any other pruning leaves the property undecided.
 """
 
 from __future__ import annotations
@@ -12,16 +13,16 @@ from typing import NamedTuple
 import numpy as np
 
 from quorate.codegen.kernel_abi import StateFlags
-from quorate.search.liveness.edges_codegen import NO_TARGET
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph
+from quorate.search.liveness.postponed_steps import find_dead_ends, find_excused_cycles
 
 
 class PendingBounds(NamedTuple):
-    """The `actions` that are pruned, and the nodes of a query's graph where one cannot be assumed to stop."""
+    """The `actions` that bounds other than `late=` prune, and the states in which one cannot be assumed to stop."""
 
     actions: tuple[str, ...]
-    undecided: StateMask
+    unstoppable: StateMask
 
 
 def find_pending_bounds(
@@ -30,7 +31,7 @@ def find_pending_bounds(
     states = query.graph.to_state_ids(np.arange(query.graph.state_count))
     is_pending = np.zeros(graph.state_count, bool)
     is_pending[states[query.undecided]] = True
-    edges = np.flatnonzero(graph.targets[: graph.edge_count] == NO_TARGET)
+    edges = graph.edges_at_other_bounds()
     sources = np.searchsorted(graph.offsets[1:], edges, side="right")
     labels = graph.labels[edges]
     is_undecided = (graph.live & np.uint8(StateFlags.RESTRICTED)) != 0
@@ -39,4 +40,17 @@ def find_pending_bounds(
     is_pruned = np.zeros(graph.stutter_label, bool)
     is_pruned[labels[is_pending[sources]]] = True
     actions = (own.action for own in graph.label_ranges if is_pruned[own.base : own.base + own.size].any())
-    return PendingBounds(tuple(dict.fromkeys(actions)), query.undecided & is_undecided[states])
+    return PendingBounds(tuple(dict.fromkeys(actions)), is_undecided)
+
+
+def find_undecided_nodes(
+    graph: TransitionGraph, query: FairCycleQuery, fairness: Sequence[FairnessTable], bounds: PendingBounds
+) -> StateMask:
+    """Return nodes of a query's graph at which pruning leaves the property undecided, if there are any."""
+    states = query.graph.to_state_ids(np.arange(query.graph.state_count))
+    nodes: StateMask = query.undecided & bounds.unstoppable[states]
+    if not nodes.any():
+        nodes = find_excused_cycles(graph, query, fairness)
+    if not nodes.any():
+        nodes = find_dead_ends(graph, query, fairness, bounds.unstoppable)
+    return nodes

@@ -48,17 +48,21 @@ class RunReplay:
             raise self.replay.mismatch("a bound prunes a step in the kernel, but not in Python")
         return dataclasses.replace(self.replay.build_trace("run", prop.name, states), reasons=(cause[1],))
 
-    def _pruning_causes(self, state: State) -> Iterator[tuple[bool, str]]:
-        """Describe each pruned step, after a flag that is true if its action could be assumed to stop."""
+    def _pruning_causes(self, state: State) -> Iterator[tuple[int, str]]:
+        """Describe each pruned step, after a rank that is lowest for a step that cannot be assumed to stop."""
         for step in self.model._interpreter.transitions(state):
             call = self._format_call(step)
             ending = f", {FAIR_STEP_PRUNED}" if any(groups_of_steps(self.model, [step])) else ""
             if step.state is not None and (constraint := violated_constraint(self.model, step.state)) is not None:
-                yield False, f"next, the constraint {constraint} prunes {call}{ending}"
+                yield 0, f"next, the constraint {constraint} prunes {call}{ending}"
+            elif step.span is not None and self.model._interpreter.is_postponed(step):
+                is_starved = ending and step in non_stuttering_steps(self.model, state)
+                yield 1 if is_starved else 2, f"from here, {step.span.text()} can forever postpone {call}{ending}"
             elif step.cut:
                 bound = "a bound" if step.span is None else step.span.text()
                 is_own = step.span is not None and not is_generated_path(step.span.path)
-                yield not ending and is_own and "within(" in bound, f"next, {bound} prunes {call}{ending}"
+                can_stop = not ending and is_own and "within(" in bound
+                yield 3 if can_stop else 0, f"next, {bound} prunes {call}{ending}"
 
     def lasso_trace(
         self,

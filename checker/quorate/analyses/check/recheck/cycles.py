@@ -24,6 +24,11 @@ class Vertex(NamedTuple):
 
 def has_fair_cycle(graph: Sequence[Vertex], budget: RecheckBudget) -> bool:
     """Return True if some cycle is fair, and has for each obligation an edge that does not postpone it."""
+    return any(fair_components(graph, budget))
+
+
+def fair_components(graph: Sequence[Vertex], budget: RecheckBudget) -> Iterator[set[int]]:
+    """Yield sets of vertices that together contain exactly the cycles that `has_fair_cycle` looks for."""
     candidates = [set(range(len(graph)))]
     while candidates:
         inside = candidates.pop()
@@ -37,10 +42,10 @@ def has_fair_cycle(graph: Sequence[Vertex], budget: RecheckBudget) -> bool:
             untaken = set[FairSteps]().union(*enabled).difference(*(arc.taken for arc in arcs))
             starved = {steps for steps in untaken if steps.is_strong or all(steps in each for each in enabled)}
             if not starved:
-                return True
+                yield component
+                continue
             # A smaller cycle is fair only if it never enables the starved steps.
             candidates.append({number for number in component if starved.isdisjoint(graph[number].enabled)})
-    return False
 
 
 def _components(targets: Mapping[int, Sequence[int]]) -> Iterator[set[int]]:

@@ -146,7 +146,7 @@ class _RecheckRun:
             disagree(violation)
         for total, state in enumerate(space.reachable(), 1):
             self.comparison.check(state)
-            if pruned is None and space.successors(state).pruned:
+            if pruned is None and (space.successors(state).pruned or space.successors(state).postponed):
                 pruned = state
             transient += late_bound is not None and late_bound.is_transient(state)
             # Give up as soon as the cost so far shows that the remaining states will not fit.

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Hashable, Iterator
+from collections import defaultdict
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import filterfalse
 from typing import Any, NamedTuple
@@ -34,7 +35,11 @@ class Successors:
     enabled: set[FairSteps] = field(default_factory=set)
     by_action: list[tuple[str, State]] = field(default_factory=list)
     pruned: set[str | None] = field(default_factory=set)
-    """The label of each unfair action that a bound prunes, and None for any other pruned step."""
+    """The label of each unfair action that a bound prunes, and None for any other pruned step. Not for `late=`."""
+    postponed: list[frozenset[FairSteps]] = field(default_factory=list)
+    """For each step that `late=` prunes, the fairness that it enables."""
+    available: set[FairSteps] = field(default_factory=set)
+    """The fairness that is enabled by a step that `late=` does not postpone."""
     dropped: list[State] = field(default_factory=list)
     """The targets of the steps that a constraint prunes."""
     failure: Fault | None = None
@@ -86,6 +91,19 @@ class LazyStateSpace:
                     seen.add(target)
                     queue.append(target)
 
+    def states_reaching(self, goals: Iterable[State]) -> set[State]:
+        sources = defaultdict(list)
+        for state in self.reachable():
+            for target in self.targets(state):
+                sources[target].append(state)
+        reaching: set[State] = set()
+        pending = list(goals)
+        while pending:
+            state = pending.pop()
+            reaching.add(state)
+            pending += sources.pop(state, ())
+        return reaching
+
     def targets(self, state: State) -> list[State]:
         return [target for target, _ in self.successors(state).steps]
 
@@ -105,9 +123,14 @@ class LazyStateSpace:
                 result.failure = result.failure or step.fault
                 continue
             # As in TLA+, a step that changes nothing is neither enabled nor taken. A pruned step is enabled.
-            stutters = step.state is not None and step.state._is_identical(state)
+            outcome = self.interpreter.without_late_bound(step, state) if self._fairness else step
+            stutters = outcome is None or (outcome.state is not None and outcome.state._is_identical(state))
             fairness = frozenset(() if stutters else self._fairness_of(step))
             result.enabled |= fairness
+            if self.interpreter.is_postponed(step):
+                result.postponed.append(fairness)
+                continue
+            result.available |= fairness
             if step.state is not None and self._is_within_constraints(step.state):
                 result.steps.append((step.state, fairness))
                 result.by_action.append((step.action, step.state))

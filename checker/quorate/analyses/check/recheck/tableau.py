@@ -7,7 +7,7 @@ import itertools
 from collections.abc import Collection, Container, Iterable
 from typing import NamedTuple, assert_never
 
-from quorate.analyses.check.recheck.cycles import Arc, Vertex, has_fair_cycle
+from quorate.analyses.check.recheck.cycles import Arc, Vertex, fair_components, has_fair_cycle
 from quorate.analyses.check.recheck.state_space import LazyStateSpace
 from quorate.language.properties.ltl import Formula
 from quorate.language.state import State
@@ -30,7 +30,9 @@ def has_violating_execution(
     space: LazyStateSpace, formula: Formula, assumed: Container[str], stopping: Collection[str]
 ) -> bool:
     """Return True if an execution violates the formula although it satisfies the `assumed` fairness constraints,
-    and the actions in `stopping` stop at their bounds."""
+    and the actions in `stopping` stop at their bounds. Under `late=`, return True unless all three claims of
+    `search/liveness/postponed_steps.py` hold."""
+    dead_ends = _dead_ends(space)
     unfolder = _Unfolder(space)
     positions = [_Position(state, frozenset({(formula, False)})) for state in space.initial]
     numbers = {position: number for number, position in enumerate(positions)}
@@ -43,22 +45,48 @@ def has_violating_execution(
         return numbers[position]
 
     graph = []
+    # The same graph, with arcs only from the states that postpone a fair step
+    transient_graph = []
     for state, required, is_beyond_bound in positions:
         arcs = []
         enabled = set()
+        available = set()
+        is_postponing = False
         for remainder, postponed in unfolder.all_of(required, state):
             stuttering = _Position(state, remainder, is_beyond_bound)
             arcs.append(Arc(number_of(stuttering), frozenset(), postponed))
             if is_beyond_bound:
                 continue
             successors = space.successors(state)
-            enabled = {steps for steps in successors.enabled if steps.name in assumed}
+            available = {steps for steps in successors.available if steps.name in assumed}
+            enabled = available | {each for each in successors.enabled if each.name in assumed and not each.is_strong}
+            is_postponing = any(successors.postponed)
             for target, taken in successors.steps:
                 arcs.append(Arc(number_of(_Position(target, remainder)), taken, postponed))
-            if successors.pruned.difference(stopping):
+            if successors.pruned.difference(stopping) or state in dead_ends:
                 arcs.append(Arc(number_of(stuttering._replace(is_beyond_bound=True)), frozenset(), postponed))
         graph.append(Vertex(arcs, enabled))
-    return has_fair_cycle(graph, space.budget)
+        transient_graph.append(Vertex(arcs if is_postponing else (), available))
+    if has_fair_cycle(graph, space.budget):
+        return True
+    return space.model._meta.late_bound is not None and has_fair_cycle(transient_graph, space.budget)
+
+
+def _dead_ends(space: LazyStateSpace) -> set[State]:
+    """Return the states that postpone a fair step, and reach neither a fair cycle nor an unstoppable pruned step."""
+    if space.model._meta.late_bound is None:
+        return set()
+    states = list(space.reachable())
+    numbers = {state: number for number, state in enumerate(states)}
+    graph = []
+    for number, state in enumerate(states):
+        own = space.successors(state)
+        arcs = [Arc(numbers[target], taken, frozenset()) for target, taken in own.steps]
+        stuttering = Arc(number, frozenset(), frozenset())
+        graph.append(Vertex([*arcs, stuttering], set() if None in own.pruned else own.enabled))
+    fair = [states[number] for component in fair_components(graph, space.budget) for number in component]
+    continuing = space.states_reaching(fair)
+    return {state for state in states if state not in continuing and any(space.successors(state).postponed)}
 
 
 class _Unfolding(NamedTuple):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Collection, Container, Mapping
 
 from quorate.analyses.check.recheck.cycles import Arc, Vertex, has_fair_cycle
@@ -26,16 +25,7 @@ def temporal_property_holds(
 
 def _is_recoverable(space: LazyStateSpace, prop: Property) -> bool:
     states = list(space.reachable())
-    sources = defaultdict(list)
-    for state in states:
-        for target, _ in space.successors(state).steps:
-            sources[target].append(state)
-    recovering: set[State] = set()
-    pending = [state for state in states if space.holds(prop, state)]
-    while pending:
-        state = pending.pop()
-        recovering.add(state)
-        pending += sources.pop(state, ())
+    recovering = space.states_reaching(state for state in states if space.holds(prop, state))
     return len(recovering) == len(states)
 
 

@@ -60,7 +60,7 @@ def _check_property(space: LazyStateSpace, prop: Property, state: State, target:
 def _is_deadlock(space: LazyStateSpace, state: State) -> bool:
     """Return True if a state has no step, unless the model has processes and all of them are done."""
     successors = space.successors(state)
-    if successors.steps or successors.pruned or successors.failure:
+    if successors.steps or successors.pruned or successors.postponed or successors.failure:
         return False
     cells = (cell for value in state._values for cell in (value.values() if isinstance(value, MapValue) else [value]))
     labels = [cell for cell in cells if isinstance(cell, ProcessLabel)]

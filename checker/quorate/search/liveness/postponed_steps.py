@@ -1,0 +1,124 @@
+"""Liveness under `Network(late=N)`, which postpones the actions of a transient state until messages have arrived.
+
+A run *stays within the bound* if it takes no action in a transient state. It is also a run of the model without the
+bound, and only that model defines whether it is fair. A pass claims, apart from other bounds (`pruned_steps.py`):
+
+1. Every fair run that stays within the bound satisfies the property.
+2. No violating cycle is unfair only because steps are postponed. That is, each one starves a fairness group although
+   some state on the cycle allows a step of the group.
+3. From each state that postpones a step while the property is pending, some fair run stays within the bound, or
+   reaches another bound with no goal pending. So the first claim is not vacuous.
+
+It claims nothing about runs with more late messages. If only the second or third claim fails, it is inconclusive.
+
+A postponed step counts as enabled, so a cycle that is fair in the graph is a real violation. The first claim needs the
+converse, which fails if a postponed step is really disabled or changes nothing. A step that sends nothing runs to its
+end, and has an edge only if it changes the state. Any other stops at its first send, and is *uncertain* if the rest of
+its action could disable it or undo the send. Uncertain steps count as disabled in the search for the second claim,
+which therefore also finds every cycle that violates the first.
+
+That search has two parts. A strongly fair group is excused if it is postponed wherever the cycle enables it, so its
+postponed steps count as disabled. A weakly fair group is starved only if every state of the cycle enables it. It is
+excused only if they all postpone it, so its postponed steps count as disabled only on cycles of such states.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Sequence
+from dataclasses import replace
+
+import numpy as np
+from numpy.typing import NDArray
+
+from quorate.codegen.kernel_abi import StateFlags
+from quorate.compiler import ir
+from quorate.compiler.ir_walk import walk_ir
+from quorate.language.types import NetworkType
+from quorate.search.liveness.edges_codegen import NO_TARGET, final_late_guard
+from quorate.search.liveness.fair_cycles import FairCycleQuery
+from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph
+
+
+def postponing_nodes(graph: TransitionGraph, query: FairCycleQuery) -> StateMask:
+    """Return the nodes of a query's graph that postpone a step while the property is pending."""
+    flags = graph.live[query.graph.to_state_ids(np.arange(query.graph.state_count))]
+    nodes: StateMask = query.undecided & ((flags & np.uint8(StateFlags.POSTPONED)) != 0)
+    return nodes
+
+
+def find_excused_cycles(graph: TransitionGraph, query: FairCycleQuery, fairness: Sequence[FairnessTable]) -> StateMask:
+    """Return the postponing nodes on violating cycles that are unfair only because steps are postponed. No other bound
+    may prune a fair step while the property is pending."""
+    postponing = postponing_nodes(graph, query)
+    if not postponing.any():
+        return postponing
+    every_label = np.ones(graph.stutter_label + 1, bool)
+    cycles = _disabling_pruned(replace(query, inside=postponing), every_label).find_fair_states(fairness)
+    labels = _uncertain_labels(graph)
+    for table in fairness:
+        labels |= table.strong[table.groups] != 0
+    if labels.any() and not cycles.any():
+        cycles = _disabling_pruned(query, labels).find_fair_states(fairness)
+    return cycles & postponing
+
+
+def find_dead_ends(
+    graph: TransitionGraph, query: FairCycleQuery, fairness: Sequence[FairnessTable], at_other_bound: StateMask
+) -> StateMask:
+    """Return the postponing nodes from which no fair run stays within the bound or reaches a state `at_other_bound`."""
+    postponing = postponing_nodes(graph, query)
+    if not postponing.any():
+        return postponing
+    every_state = np.ones(graph.state_count, bool)
+    any_cycle = FairCycleQuery(graph, every_state, None, None, 0, ~every_state, meets_bound=False)
+    continues, leaves = graph.backward_reachable(any_cycle.find_fair_states(fairness), at_other_bound)
+    states = query.graph.to_state_ids(np.arange(query.graph.state_count))
+    dead_ends: StateMask = postponing & ~(continues | leaves)[states]
+    return dead_ends
+
+
+def _disabling_pruned(query: FairCycleQuery, labels: NDArray[np.bool_]) -> FairCycleQuery:
+    """Return the query on a graph in which the pruned steps with these `labels` belong to no fairness group."""
+    graph = copy.copy(query.graph)
+    graph.reserve(graph.memory_bytes + graph.edge_bytes * graph.edge_count)
+    graph.labels = graph.labels[: graph.edge_count].copy()
+    is_pruned = graph.targets[: graph.edge_count] == NO_TARGET
+    graph.labels[is_pruned & labels[graph.labels]] = graph.stutter_label
+    return replace(query, graph=graph)
+
+
+def _uncertain_labels(graph: TransitionGraph) -> NDArray[np.bool_]:
+    system = graph.search.kernel.system
+    labels = np.zeros(graph.stutter_label + 1, bool)
+    for action, own in zip(system.actions, graph.label_ranges, strict=True):
+        labels[own.base : own.base + own.size] = _is_uncertain(system, action)
+    return labels
+
+
+def _is_uncertain(system: ir.System, action: ir.ActionIR) -> bool:
+    """Return True if a postponed step of the action may be disabled, or change nothing, without the bound."""
+
+    def is_late(node: object) -> bool:
+        return isinstance(node, ir.Guard) and system.sites[node.site].is_late
+
+    def is_require(node: object) -> bool:
+        return isinstance(node, ir.Guard) and node.kind == "require"
+
+    def writes_network(node: object) -> bool:
+        if not isinstance(node, ir.Store | ir.Update):
+            return False
+        return isinstance(system.variables[node.target.variable][1], NetworkType)
+
+    if final_late_guard(system, action) is None:
+        # This includes an action that CPython runs.
+        return any(map(is_late, walk_ir(action.body)))
+    nodes = list(walk_ir(action.body[:-1]))
+    sends = [position for position, node in enumerate(nodes) if is_late(node)]
+    if not sends:
+        return False
+    # Each send has one guard, so any further write removes messages.
+    if sum(map(writes_network, nodes)) > len(sends):
+        return True
+    loops = [node for node in nodes if isinstance(node, ir.For) and any(map(is_late, walk_ir(node)))]
+    return any(map(is_require, (*nodes[sends[0] :], *walk_ir(tuple(loops)))))
