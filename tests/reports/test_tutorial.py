@@ -34,6 +34,7 @@ PAGES = [
     "how-to/prove-invariants.md",
     "how-to/mutation-testing.md",
     "how-to/model-transactions.md",
+    "explanation/liveness-and-fairness.md",
 ]
 PICTURES = {
     "how-to/check-convergence.md": "lost-rumor.svg",

@@ -9,11 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
+from quorate.data.verdict import FairAction
 from quorate.execution.conditions import condition_holds
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.state import Transition
+from quorate.language.versions import link_argument
 
 
 class FairnessGroup(NamedTuple):
@@ -31,7 +33,24 @@ def group_of_step(
         in_order = (arguments[name] for name in action.arg_names)
         if not condition_holds(constraint.where, model, *in_order):
             return None
-    return FairnessGroup(constraint, tuple(map(arguments.get, constraint.per)))
+    return FairnessGroup(constraint, per_values(model, constraint, action, arguments))
+
+
+def per_values(model: Model, constraint: FairnessSpec, action: Action, arguments: Mapping[str, Any]) -> tuple[Any, ...]:
+    """Return the values of a constraint's `per` arguments. A message with a version stands for its link."""
+    values = {name: arguments.get(name) for name in constraint.per}
+    name = link_argument(action, model._meta.variables)
+    if name is not None and (message := values.get(name)) is not None:
+        values[name] = message.src, message.dst
+    return tuple(values[name] for name in constraint.per)
+
+
+def to_fair_action(model: Model, constraint: FairnessSpec) -> FairAction:
+    """Return a constraint as a verdict reports it."""
+    members = (action for action in model._meta.actions if action.name in constraint.actions)
+    links = {link_argument(action, model._meta.variables) for action in members}
+    per = tuple(f"link of {name}" if name in links else name for name in constraint.per)
+    return FairAction(constraint.name, constraint.strength, per)
 
 
 def groups_of_steps(model: Model, steps: Iterable[Transition]) -> Iterator[FairnessGroup]:

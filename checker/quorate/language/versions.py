@@ -13,7 +13,7 @@ from quorate.language.declarations import Declaration, Resolver
 from quorate.language.params import Expression
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.state import State
-from quorate.language.types import Compound, GivenType, LaterType, Type, VersionType, version_types
+from quorate.language.types import Compound, GivenType, LaterType, NetworkType, Type, VersionType, version_types
 from quorate.language.types.versions import assign_ranks, iter_versions, live_versions
 
 MAX_VERSIONS = 63
@@ -96,7 +96,22 @@ def declare_version_counters(declared: Mapping[str, Version]) -> Iterator[tuple[
         yield counter.name, counter
 
 
-def find_version_misuse(action: Action, fairness: Sequence[FairnessSpec]) -> tuple[str, str] | None:
+def link_argument(action: Action, variables: Mapping[str, Type]) -> str | None:
+    """Return the name of a handler's message if fairness for each message means fairness for each link. It does if the
+    message has a version, so that its values are unbounded, and arrives only on FIFO networks."""
+    if action.message is None or not action.arg_names or not version_types(action.message):
+        return None
+    networks = (kind for kind in variables.values() if isinstance(kind, NetworkType))
+    for network in networks:
+        for message in network.carried_types(action.message):
+            if network.form != "fifo" or version_types(network.link_type(message)):
+                return None
+    return action.arg_names[0]
+
+
+def find_version_misuse(
+    action: Action, fairness: Sequence[FairnessSpec], variables: Mapping[str, Type]
+) -> tuple[str, str] | None:
     """Return a message and a hint if an action's arguments or its `fairness` use versions in an unsupported way."""
     for name, kind in action.arg_types.items():
         for version in version_types(kind):
@@ -114,7 +129,7 @@ def find_version_misuse(action: Action, fairness: Sequence[FairnessSpec]) -> tup
             if any(spec.where is not None for spec in fairness):
                 msg = f"the fairness of {action.name} cannot use where= with an argument of the unbounded type {label}"
                 return msg, f"remove where= to cover all steps of {action.name}"
-            if any(name in spec.per for spec in fairness):
+            if any(name in spec.per for spec in fairness) and name != link_argument(action, variables):
                 msg = f"fairness cannot apply separately to each {label}, because the type is unbounded"
                 return msg, f"leave {name} out of {'fair_per' if name in action.fair_per else 'per='}"
     return None

@@ -108,11 +108,11 @@ def _resolve_actions(model: Any, resolver: Resolver) -> tuple[Action, ...]:
     resolved = tuple(with_listed_fairness(action, fairness) for action in actions)
     for action in actions:
         constraints = [spec for spec in fairness if action.name in spec.actions]
-        if (problem := versions.find_version_misuse(action, constraints)) is not None:
+        if (problem := versions.find_version_misuse(action, constraints, model._meta.variables)) is not None:
             is_listed = any(spec.where or spec.per != action.fair_per for spec in constraints)
             raise error_at(type(model), "Q011", problem[0], "fairness" if is_listed else action.name, problem[1])
         implied = [spec for spec in model._meta.fairness if action.name in spec.actions]
-        if versions.find_version_misuse(action, implied) is not None:
+        if versions.find_version_misuse(action, implied, model._meta.variables) is not None:
             message = f"under loss=True, {action.name} is fair for each message, so its message cannot have a Version"
             raise error_at(type(model), "Q011", message, action.name, "use a bounded Int in the message")
     resolved = with_after_steps(model, resolved)

@@ -80,7 +80,8 @@ def label_swaps(system: ir.System, ranges: Sequence[LabelRange], nodes: Sequence
         for action, label in zip(system.actions, ranges, strict=True):
             codes = np.zeros(1, np.intp)
             for position, count in label.digits:
-                ranks = transposed_ranks(action.choices[position].domain.type, node, first)
+                kind = label.ranked_type(position, action.choices[position].domain.type)
+                ranks = transposed_ranks(kind, node, first)
                 codes = (codes[:, None] * count + np.array(ranks, np.intp)).ravel()
             row[label.base : label.base + label.size] = label.base + codes
     return table

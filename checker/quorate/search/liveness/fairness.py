@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterable
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -13,7 +14,9 @@ from quorate.execution.fairness_groups import FairnessGroup, group_of_step
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.model import Model
 from quorate.language.properties.fairness import FairnessSpec
+from quorate.language.state import Transition
 from quorate.language.types import Type, version_types
+from quorate.language.versions import link_argument
 from quorate.search.liveness.edges_codegen import LabelRange
 from quorate.search.liveness.graph import FairnessTable
 
@@ -40,7 +43,7 @@ class EdgeLabels:
         self._actions = {action.name: action for action in model._meta.actions}
         self._numbered: dict[FairnessSpec, tuple[NDArray[np.uint16], int]] = {}
 
-    def decode(self, label: int) -> tuple[str, dict[str, object]]:
+    def decode(self, label: int) -> tuple[str, dict[str, Any]]:
         """Return the action of a label and the argument values that the label encodes."""
         number = max(number for number, labels in enumerate(self.ranges) if labels.size and labels.base <= label)
         labels = self.ranges[number]
@@ -52,6 +55,18 @@ class EdgeLabels:
             arguments[choices[position].name] = labels.to_argument(position, choices[position].domain.type, digit)
         return labels.action, arguments
 
+    def matches(self, label: int, step: Transition) -> bool:
+        """Return True if a step of the label's action has the argument values that the label encodes."""
+        labels = next(own for own in self.ranges if own.base <= label < own.base + own.size)
+        arguments = self.decode(label)[1]
+        if labels.link is not None:
+            name = self._actions[step.action].arg_names[0]
+            link = arguments.pop(name)
+            message = step.arguments[name]
+            if (message.src, message.dst) != (link.src, link.dst):
+                return False
+        return arguments.items() <= step.arguments.items()
+
     def distinguished_arguments(self, action: str) -> tuple[str, ...]:
         """Return the arguments in which the labels of an action can differ."""
         types: dict[str, set[Type]] = {}
@@ -61,7 +76,7 @@ class EdgeLabels:
                 types.setdefault(choice.name, set()).add(choice.domain.type)
         for name, declared in self._actions[action].arg_types.items():
             # One member of a union may have a version, which fairness cannot distinguish.
-            if version_types(declared):
+            if version_types(declared) and name != link_argument(self._actions[action], self.model._meta.variables):
                 types.pop(name, None)
         return tuple(name for name, kinds in types.items() if sum(kind.cardinality for kind in kinds) > 1)
 

@@ -73,12 +73,12 @@ class LassoReplay(RunReplay):
         else:
             loop = [(label, self.search.store.state(target)) for label, target in lasso.loop]
         for label, target in loop:
-            action, arguments = self.labels.decode(label)
+            action, _ = self.labels.decode(label)
             new = self.replay.decode(target)
             candidates = (
                 step for step in self.model._interpreter.transitions(states[-1], only=action) if step.state == new
             )
-            step = next((step for step in candidates if arguments.items() <= step.arguments.items()), None)
+            step = next((step for step in candidates if self.labels.matches(label, step)), None)
             if step is None or step.state is None:
                 raise self.replay.mismatch("the kernel takes a step in a loop that is not possible in Python")
             steps.append(step)

@@ -13,6 +13,7 @@ from quorate.data.reasons.trace_notes import NeedsLoss
 from quorate.data.results import PropertyResult
 from quorate.data.verdict import FairAction, Inconclusive, Proof, Violated, worst_verdict
 from quorate.execution.explanation.explain_violation import with_notes
+from quorate.execution.fairness_groups import to_fair_action
 from quorate.language.fair_loss import implicitly_lossy_networks
 from quorate.language.inspection.network_uses import is_read_in
 from quorate.language.properties.base import Property
@@ -71,7 +72,7 @@ def _declared_fairness(build: ModelBuild, lossless: PropertyResult, lossy: Prope
     implied = build.with_loss_mode("added").model._meta.fairness
     actions = {name for spec in implied if spec.name in needed for name in spec.actions}
     declared = [spec for spec in build.model._meta.fairness if spec.name in needed or actions & set(spec.actions)]
-    return tuple(FairAction(spec.name, spec.strength, spec.per) for spec in declared)
+    return tuple(to_fair_action(build.model, spec) for spec in declared)
 
 
 def _network_name(build: ModelBuild) -> str:

@@ -34,7 +34,6 @@ from numpy.typing import NDArray
 from quorate.codegen.kernel_abi import StateFlags
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
-from quorate.language.types import NetworkType
 from quorate.search.liveness.edges_codegen import NO_TARGET, final_late_guard
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph
@@ -105,11 +104,6 @@ def _is_uncertain(system: ir.System, action: ir.ActionIR) -> bool:
     def is_require(node: object) -> bool:
         return isinstance(node, ir.Guard) and node.kind == "require"
 
-    def writes_network(node: object) -> bool:
-        if not isinstance(node, ir.Store | ir.Update):
-            return False
-        return isinstance(system.variables[node.target.variable][1], NetworkType)
-
     if final_late_guard(system, action) is None:
         # This includes an action that CPython runs.
         return any(map(is_late, walk_ir(action.body)))
@@ -117,8 +111,10 @@ def _is_uncertain(system: ir.System, action: ir.ActionIR) -> bool:
     sends = [position for position, node in enumerate(nodes) if is_late(node)]
     if not sends:
         return False
-    # Each send has one guard, so any further write removes messages.
-    if sum(map(writes_network, nodes)) > len(sends):
+    # Each send follows its own guard, so any further write to the network removes messages.
+    network = next(node.target.variable for node in nodes[sends[0] :] if isinstance(node, ir.Update))
+    written = [node.target.variable for node in nodes if isinstance(node, ir.Store | ir.Update)]
+    if written.count(network) > len(sends):
         return True
     loops = [node for node in nodes if isinstance(node, ir.For) and any(map(is_late, walk_ir(node)))]
     return any(map(is_require, (*nodes[sends[0] :], *walk_ir(tuple(loops)))))

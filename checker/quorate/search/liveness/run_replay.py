@@ -14,6 +14,7 @@ from quorate.execution.conditions import find_condition_fault, violated_constrai
 from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.fairness_groups import groups_of_steps
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
+from quorate.language.actions import ignoring_bounds
 from quorate.language.fair_loss import fair_loss_networks
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -23,6 +24,20 @@ from quorate.language.transform.generated_steps import step_label
 from quorate.language.types import loss_actions
 from quorate.search.engine import SearchEngine
 from quorate.search.replay import TraceReplayer
+
+VERSION_HINT = "if only the order of this counter's values matters, declare it as a Version, which needs no bound"
+
+
+def _raises_counter(state: State, step: Transition) -> bool:
+    if step.fault is not None:
+        return step.fault.kind == "range"
+    return step.state is not None and _has_larger_integer(state.to_data(), step.state.to_data())
+
+
+def _has_larger_integer(old: Any, new: Any) -> bool:
+    if isinstance(old, dict) and isinstance(new, dict):
+        return any(_has_larger_integer(old[key], new[key]) for key in old.keys() & new.keys())
+    return type(old) is int and type(new) is int and new > old
 
 
 class RunReplay:
@@ -46,7 +61,23 @@ class RunReplay:
         cause = min(self._pruning_causes(states[-1]), default=None)
         if cause is None:
             raise self.replay.mismatch("a bound prunes a step in the kernel, but not in Python")
-        return dataclasses.replace(self.replay.build_trace("run", prop.name, states), reasons=(cause[1],))
+        reasons = [cause[1]]
+        if cause[1].endswith(FAIR_STEP_PRUNED) and self._prunes_fair_increment(states[-1]):
+            reasons.append(VERSION_HINT)
+        return dataclasses.replace(self.replay.build_trace("run", prop.name, states), reasons=tuple(reasons))
+
+    def _prunes_fair_increment(self, state: State) -> bool:
+        """Return True if a `within` prunes a fair step that would raise an integer, or exceed its range."""
+        interpreter = self.model._interpreter
+        actions = {action.name: action for action in self.model._meta.actions}
+        for step in interpreter.transitions(state):
+            if not step.cut or interpreter.is_postponed(step) or not any(groups_of_steps(self.model, [step])):
+                continue
+            with ignoring_bounds():
+                unbounded = list(interpreter.action_transitions(actions[step.action], state))
+            if any(_raises_counter(state, other) for other in unbounded if other.arguments == step.arguments):
+                return True
+        return False
 
     def _pruning_causes(self, state: State) -> Iterator[tuple[int, str]]:
         """Describe each pruned step, after a rank that is lowest for a step that cannot be assumed to stop."""

@@ -53,3 +53,22 @@ def test_run_that_leaves_a_scenario_is_saved_but_is_no_livelock(quorate):
     outcome = quorate("check", "campaigns.py", "--along", "campaign")
     assert outcome.code == 20
     assert "livelock" not in outcome.out + (SAVED / "elected.svg").read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("edits", "has_hint"),
+    [
+        pytest.param({}, True, id="the counter leaves its range"),
+        pytest.param({"self.term < self.max_term": "self.term < 1"}, True, id="the counter rises within its range"),
+        pytest.param({"self.term < self.max_term": "False", "self.term += 1": "pass"}, False, id="no counter"),
+    ],
+)
+def test_a_pruned_increment_suggests_a_version(quorate, edits, has_hint):
+    source = CAMPAIGNS
+    for old, new in edits.items():
+        source = source.replace(old, new)
+    Path("campaigns.py").write_text(source)
+    outcome = quorate("check", "campaigns.py", "--strategy", "exact")
+    assert "Possible livelock" in outcome.out
+    assert ("Version" in outcome.out) == has_hint

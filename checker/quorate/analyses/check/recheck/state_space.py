@@ -13,6 +13,7 @@ from quorate.analyses.check.recheck.budget import MeteredInterpreter, RecheckBud
 from quorate.data.errors import LoadError
 from quorate.data.trace import Fault
 from quorate.execution.conditions import ConditionError, condition_holds
+from quorate.execution.fairness_groups import per_values
 from quorate.execution.plain_python import in_plain_python
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
@@ -146,7 +147,8 @@ class LazyStateSpace:
                 continue
             arguments = [step.arguments[name] for name in self._actions[step.action].arg_names if spec.where]
             if spec.where is None or condition_holds(spec.where, self.model, *arguments):
-                yield FairSteps(spec.name, spec.strength == "strong", tuple(step.arguments[name] for name in spec.per))
+                values = per_values(self.model, spec, self._actions[step.action], step.arguments)
+                yield FairSteps(spec.name, spec.strength == "strong", values)
 
     def _is_within_constraints(self, state: State) -> bool:
         return all(self.holds(constraint, state) for constraint in self._constraints)

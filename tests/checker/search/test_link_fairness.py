@@ -1,0 +1,67 @@
+"""On a FIFO network, fairness for each message that has a `Version` is fairness for each link."""
+
+import pytest
+
+from quorate import (
+    Bool,
+    Map,
+    Message,
+    Model,
+    Network,
+    Node,
+    Var,
+    Version,
+    action,
+    check,
+    eventually,
+    receive,
+    require,
+)
+from quorate.data.errors import LoadError
+from quorate.data.verdict import FairAction
+
+
+def heartbeats(per, *, hears=True, **network):
+    class Heartbeats(Model):
+        Server = Node(2)
+        Term = Version(4)
+        Beat = Message(src=Server, dst=Server, term=Term)
+        net = Network(Beat, capacity=2, **(network or {"order": "fifo"}))
+        term = Var(Term, init=0)
+        heard = Map(Server, Bool(), init=False)
+
+        @action(a=Server, b=Server, fair="weak", fair_per=("a", "b"))
+        def beat(self, a, b):
+            require(a != b and not any(m.src == a for m in self.net.of(self.Beat)))
+            self.net.send(self.Beat(src=a, dst=b, term=self.term))
+
+        @receive(Beat, fair="weak", fair_per=per)
+        def on_beat(self, m):
+            self.heard[m.dst] = hears and m.term == self.term
+
+        @eventually
+        def all_hear(self):
+            return all(self.heard.values())
+
+    return Heartbeats()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("symmetry", [False, True])
+def test_no_link_is_starved(symmetry):
+    result = check(heartbeats(("m",)), symmetry=symmetry)
+    assert result.verdict.name == "holds"
+    assert FairAction("on_beat", "weak", ("link of m",)) in result.properties["all_hear"].fairness
+    assert check(heartbeats(()), symmetry=symmetry).verdict.name == "violated"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("symmetry", [False, True])
+def test_a_lasso_delivers_on_every_link(symmetry):
+    trace = check(heartbeats(("m",), hears=False), symmetry=symmetry).verdict.trace
+    assert sum(step.action == "on_beat" for step in trace.steps[trace.loop :]) >= 2
+
+
+def test_a_bag_has_no_links():
+    with pytest.raises(LoadError, match="cannot apply separately to each Term"):
+        check(heartbeats(("m",), duplicates=False))
