@@ -222,3 +222,11 @@ def test_the_search_and_the_recheck_apply_the_rule(case, tmp_path):
     prop = next(prop for prop in model._meta.model_properties() if prop.name == "once")
     assumed = {spec.name for spec in model._meta.fairness}
     assert temporal_property_holds(new_space(model), prop, assumed) == (expected == "holds within bounds")
+
+
+@pytest.mark.parametrize(("effect", "expected"), [("self.done = True", "holds within bounds"), ("pass", "violated")])
+def test_cpython_postpones_a_step_too(effect, expected, tmp_path):
+    interpreted = method("beat", "weak", "require(repr(self.x).isalpha())", SEND)
+    model = load(tmp_path, [interpreted, method("on_ping", "weak", effect)], 0)
+    assert check(model, properties=["once"]).verdict.name == expected
+    assert model._object_findings.on_objects["beat"]
