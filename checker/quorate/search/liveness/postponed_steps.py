@@ -39,7 +39,7 @@ from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph
 
 
-def postponing_nodes(graph: TransitionGraph, query: FairCycleQuery) -> StateMask:
+def _postponing_nodes(graph: TransitionGraph, query: FairCycleQuery) -> StateMask:
     """Return the nodes of a query's graph that postpone a step while the property is pending."""
     flags = graph.live[query.graph.to_state_ids(np.arange(query.graph.state_count))]
     nodes: StateMask = query.undecided & ((flags & np.uint8(StateFlags.POSTPONED)) != 0)
@@ -49,12 +49,14 @@ def postponing_nodes(graph: TransitionGraph, query: FairCycleQuery) -> StateMask
 def find_excused_cycles(graph: TransitionGraph, query: FairCycleQuery, fairness: Sequence[FairnessTable]) -> StateMask:
     """Return the postponing nodes on violating cycles that are unfair only because steps are postponed. No other bound
     may prune a fair step while the property is pending."""
-    postponing = postponing_nodes(graph, query)
+    postponing = _postponing_nodes(graph, query)
     if not postponing.any():
         return postponing
     every_label = np.ones(graph.stutter_label + 1, bool)
     cycles = _disabling_pruned(replace(query, inside=postponing), every_label).find_fair_states(fairness)
-    labels = _uncertain_labels(graph)
+    system = graph.search.kernel.system
+    is_uncertain = [_is_uncertain(system, action) for action in system.actions]
+    labels = np.append(np.repeat(is_uncertain, [own.size for own in graph.label_ranges]), False)
     for table in fairness:
         labels |= table.strong[table.groups] != 0
     if labels.any() and not cycles.any():
@@ -62,19 +64,23 @@ def find_excused_cycles(graph: TransitionGraph, query: FairCycleQuery, fairness:
     return cycles & postponing
 
 
-def find_dead_ends(
-    graph: TransitionGraph, query: FairCycleQuery, fairness: Sequence[FairnessTable], at_other_bound: StateMask
+def find_undecided_nodes(
+    graph: TransitionGraph, query: FairCycleQuery, fairness: Sequence[FairnessTable], unstoppable: StateMask
 ) -> StateMask:
-    """Return the postponing nodes from which no fair run stays within the bound or reaches a state `at_other_bound`."""
-    postponing = postponing_nodes(graph, query)
-    if not postponing.any():
-        return postponing
-    every_state = np.ones(graph.state_count, bool)
-    any_cycle = FairCycleQuery(graph, every_state, None, None, 0, ~every_state, meets_bound=False)
-    continues, leaves = graph.backward_reachable(any_cycle.find_fair_states(fairness), at_other_bound)
+    """Return nodes at which pruning leaves the property undecided, if there are any. In the `unstoppable` states,
+    another bound prunes a step that cannot be assumed to stop."""
     states = query.graph.to_state_ids(np.arange(query.graph.state_count))
-    dead_ends: StateMask = postponing & ~(continues | leaves)[states]
-    return dead_ends
+    nodes: StateMask = query.undecided & unstoppable[states]
+    postponing = _postponing_nodes(graph, query)
+    if nodes.any() or not postponing.any():
+        return nodes
+    nodes = find_excused_cycles(graph, query, fairness)
+    if not nodes.any():
+        every_state = np.ones(graph.state_count, bool)
+        any_cycle = FairCycleQuery(graph, every_state, None, None, 0, ~every_state, meets_bound=False)
+        continues, leaves = graph.backward_reachable(any_cycle.find_fair_states(fairness), unstoppable)
+        nodes = postponing & ~(continues | leaves)[states]
+    return nodes
 
 
 def _disabling_pruned(query: FairCycleQuery, labels: NDArray[np.bool_]) -> FairCycleQuery:
@@ -87,22 +93,11 @@ def _disabling_pruned(query: FairCycleQuery, labels: NDArray[np.bool_]) -> FairC
     return replace(query, graph=graph)
 
 
-def _uncertain_labels(graph: TransitionGraph) -> NDArray[np.bool_]:
-    system = graph.search.kernel.system
-    labels = np.zeros(graph.stutter_label + 1, bool)
-    for action, own in zip(system.actions, graph.label_ranges, strict=True):
-        labels[own.base : own.base + own.size] = _is_uncertain(system, action)
-    return labels
-
-
 def _is_uncertain(system: ir.System, action: ir.ActionIR) -> bool:
     """Return True if a postponed step of the action may be disabled, or change nothing, without the bound."""
 
     def is_late(node: object) -> bool:
         return isinstance(node, ir.Guard) and system.sites[node.site].is_late
-
-    def is_require(node: object) -> bool:
-        return isinstance(node, ir.Guard) and node.kind == "require"
 
     if final_late_guard(system, action) is None:
         # This includes an action that CPython runs.
@@ -117,4 +112,5 @@ def _is_uncertain(system: ir.System, action: ir.ActionIR) -> bool:
     if written.count(network) > len(sends):
         return True
     loops = [node for node in nodes if isinstance(node, ir.For) and any(map(is_late, walk_ir(node)))]
-    return any(map(is_require, (*nodes[sends[0] :], *walk_ir(tuple(loops)))))
+    after_send = (*nodes[sends[0] :], *walk_ir(tuple(loops)))
+    return any(isinstance(node, ir.Guard) and node.kind == "require" for node in after_send)

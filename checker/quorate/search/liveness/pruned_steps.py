@@ -15,7 +15,6 @@ import numpy as np
 from quorate.codegen.kernel_abi import StateFlags
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph
-from quorate.search.liveness.postponed_steps import find_dead_ends, find_excused_cycles
 
 
 class PendingBounds(NamedTuple):
@@ -41,16 +40,3 @@ def find_pending_bounds(
     is_pruned[labels[is_pending[sources]]] = True
     actions = (own.action for own in graph.label_ranges if is_pruned[own.base : own.base + own.size].any())
     return PendingBounds(tuple(dict.fromkeys(actions)), is_undecided)
-
-
-def find_undecided_nodes(
-    graph: TransitionGraph, query: FairCycleQuery, fairness: Sequence[FairnessTable], bounds: PendingBounds
-) -> StateMask:
-    """Return nodes of a query's graph at which pruning leaves the property undecided, if there are any."""
-    states = query.graph.to_state_ids(np.arange(query.graph.state_count))
-    nodes: StateMask = query.undecided & bounds.unstoppable[states]
-    if not nodes.any():
-        nodes = find_excused_cycles(graph, query, fairness)
-    if not nodes.any():
-        nodes = find_dead_ends(graph, query, fairness, bounds.unstoppable)
-    return nodes

@@ -28,18 +28,6 @@ from quorate.search.replay import TraceReplayer
 VERSION_HINT = "if only the order of this counter's values matters, declare it as a Version, which needs no bound"
 
 
-def _raises_counter(state: State, step: Transition) -> bool:
-    if step.fault is not None:
-        return step.fault.kind == "range"
-    return step.state is not None and _has_larger_integer(state.to_data(), step.state.to_data())
-
-
-def _has_larger_integer(old: Any, new: Any) -> bool:
-    if isinstance(old, dict) and isinstance(new, dict):
-        return any(_has_larger_integer(old[key], new[key]) for key in old.keys() & new.keys())
-    return type(old) is int and type(new) is int and new > old
-
-
 class RunReplay:
     """A converter from sequences of states to validated traces. A lasso consists of its `states`, the index `loop` at
     which its cycle starts, and the cycle's `steps`."""
@@ -67,17 +55,11 @@ class RunReplay:
         return dataclasses.replace(self.replay.build_trace("run", prop.name, states), reasons=tuple(reasons))
 
     def _prunes_fair_increment(self, state: State) -> bool:
-        """Return True if a `within` prunes a fair step that would raise an integer, or exceed its range."""
-        interpreter = self.model._interpreter
-        actions = {action.name: action for action in self.model._meta.actions}
-        for step in interpreter.transitions(state):
-            if not step.cut or interpreter.is_postponed(step) or not any(groups_of_steps(self.model, [step])):
-                continue
-            with ignoring_bounds():
-                unbounded = list(interpreter.action_transitions(actions[step.action], state))
-            if any(_raises_counter(state, other) for other in unbounded if other.arguments == step.arguments):
-                return True
-        return False
+        """Return True if a bound keeps a fair step from taking an integer out of its range."""
+        with ignoring_bounds():
+            steps = list(self.model._interpreter.transitions(state))
+        overflows = (step for step in steps if step.fault is not None and step.fault.kind == "range")
+        return any(groups_of_steps(self.model, overflows))
 
     def _pruning_causes(self, state: State) -> Iterator[tuple[int, str]]:
         """Describe each pruned step, after a rank that is lowest for a step that cannot be assumed to stop."""

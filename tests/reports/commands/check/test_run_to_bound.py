@@ -60,7 +60,6 @@ def test_run_that_leaves_a_scenario_is_saved_but_is_no_livelock(quorate):
     ("edits", "has_hint"),
     [
         pytest.param({}, True, id="the counter leaves its range"),
-        pytest.param({"self.term < self.max_term": "self.term < 1"}, True, id="the counter rises within its range"),
         pytest.param({"self.term < self.max_term": "False", "self.term += 1": "pass"}, False, id="no counter"),
     ],
 )
