@@ -14,6 +14,7 @@ from quorate.execution.conditions import find_condition_fault, violated_constrai
 from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.fairness_groups import groups_of_steps
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
+from quorate.language.actions import ignoring_bounds
 from quorate.language.fair_loss import fair_loss_networks
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -23,6 +24,8 @@ from quorate.language.transform.generated_steps import step_label
 from quorate.language.types import loss_actions
 from quorate.search.engine import SearchEngine
 from quorate.search.replay import TraceReplayer
+
+VERSION_HINT = "if only the order of this counter's values matters, declare it as a Version, which needs no bound"
 
 
 class RunReplay:
@@ -46,19 +49,33 @@ class RunReplay:
         cause = min(self._pruning_causes(states[-1]), default=None)
         if cause is None:
             raise self.replay.mismatch("a bound prunes a step in the kernel, but not in Python")
-        return dataclasses.replace(self.replay.build_trace("run", prop.name, states), reasons=(cause[1],))
+        reasons = [cause[1]]
+        if cause[1].endswith(FAIR_STEP_PRUNED) and self._prunes_fair_increment(states[-1]):
+            reasons.append(VERSION_HINT)
+        return dataclasses.replace(self.replay.build_trace("run", prop.name, states), reasons=tuple(reasons))
 
-    def _pruning_causes(self, state: State) -> Iterator[tuple[bool, str]]:
-        """Describe each pruned step, after a flag that is true if its action could be assumed to stop."""
+    def _prunes_fair_increment(self, state: State) -> bool:
+        """Return True if a bound keeps a fair step from taking an integer out of its range."""
+        with ignoring_bounds():
+            steps = list(self.model._interpreter.transitions(state))
+        overflows = (step for step in steps if step.fault is not None and step.fault.kind == "range")
+        return any(groups_of_steps(self.model, overflows))
+
+    def _pruning_causes(self, state: State) -> Iterator[tuple[int, str]]:
+        """Describe each pruned step, after a rank that is lowest for a step that cannot be assumed to stop."""
         for step in self.model._interpreter.transitions(state):
             call = self._format_call(step)
             ending = f", {FAIR_STEP_PRUNED}" if any(groups_of_steps(self.model, [step])) else ""
             if step.state is not None and (constraint := violated_constraint(self.model, step.state)) is not None:
-                yield False, f"next, the constraint {constraint} prunes {call}{ending}"
+                yield 0, f"next, the constraint {constraint} prunes {call}{ending}"
+            elif step.span is not None and self.model._interpreter.is_postponed(step):
+                is_starved = ending and step in non_stuttering_steps(self.model, state)
+                yield 1 if is_starved else 2, f"from here, {step.span.text()} can forever postpone {call}{ending}"
             elif step.cut:
                 bound = "a bound" if step.span is None else step.span.text()
                 is_own = step.span is not None and not is_generated_path(step.span.path)
-                yield not ending and is_own and "within(" in bound, f"next, {bound} prunes {call}{ending}"
+                can_stop = not ending and is_own and "within(" in bound
+                yield 3 if can_stop else 0, f"next, {bound} prunes {call}{ending}"
 
     def lasso_trace(
         self,
