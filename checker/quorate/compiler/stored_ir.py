@@ -209,7 +209,7 @@ class _PartPickler(pickle.Pickler):
         if type(value).__module__ == ir.__name__:
             if mapped_sites(value, int):
                 self._nodes_with_sites.append(value)
-        elif type(value) is Span:
+        elif isinstance(value, Span):
             return _frame_reference, self._locate(value)
         elif id(value) in self._frame.numbers:
             return _frame_reference, ("object", self._frame.numbers[id(value)])

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from quorate.data.errors import Span
+from quorate.language.network_options import bound_span
 from quorate.language.networks import PruningNetworkType
 from quorate.language.reserved_names import error_at
 from quorate.language.source.locations import find_declaration
@@ -21,7 +22,7 @@ def locate_capacity_bounds(model: Any) -> None:
         if statement is None:
             problem = f"the source of {name}, which has when_full=, cannot be read"
             raise error_at(type(model), "Q009", problem, name, f"declare {name} in the class body")
-        kind.capacity_span = statement.keyword_span("capacity", with_name=True)
+        kind.capacity_span = bound_span(model, name, "capacity", statement)
 
 
 def capacity_bounds(model: Any) -> dict[str, Span]:

@@ -119,10 +119,17 @@ def _choice_parser(choices: Sequence[str]) -> ValueParser:
 
 
 def _parse_parameters(value: Any, _: str) -> Mapping[str, str] | None:
-    is_valid = isinstance(value, dict) and all(
-        isinstance(item, str | int | float) for setting in value.values() for item in as_list(setting)
-    )
-    return {normalize_name(name): format_parameter(setting) for name, setting in value.items()} if is_valid else None
+    if not isinstance(value, dict):
+        return None
+    settings = {}
+    for name, setting in value.items():
+        if isinstance(setting, dict) and setting:
+            # TOML reads `net.late = 1` as a nested table.
+            settings |= {f"{normalize_name(name)}.{keyword}": option for keyword, option in setting.items()}
+        else:
+            settings[normalize_name(name)] = setting
+    is_valid = all(isinstance(item, str | int | float) for setting in settings.values() for item in as_list(setting))
+    return {name: format_parameter(setting) for name, setting in settings.items()} if is_valid else None
 
 
 def _parse_names(value: Any, _: str) -> tuple[str, ...] | None:

@@ -42,6 +42,7 @@ def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
     model = find_model(check.spec) if check.faults else type(instance)
     classes = user_classes(model)
     parameters = {**instance._meta.parameters(), **instance._meta.literal_counts()}
+    values = {name: param.resolve(instance._meta.parameters_in_use) for name, param in parameters.items()}
     declared = instance._declarations(Declaration)
     sizes = [node.n for node in declared.values() if isinstance(node, Node) and not isinstance(node, Party)]
     return ModelFacts(
@@ -52,10 +53,7 @@ def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
         ),
         doc=model.__doc__ or "",
         nodes=str(sizes[0]) if sizes and isinstance(sizes[0], Param) else None,
-        values={
-            name: constant_to_data(param.resolve(instance._meta.parameters_in_use))
-            for name, param in parameters.items()
-        },
+        values={name: constant_to_data(value) for name, value in (values | instance._meta.given_options).items()},
         defaults={
             name: constant_to_data(param.default) for name, param in parameters.items() if param.choices is not None
         },

@@ -9,13 +9,16 @@ import itertools
 from collections.abc import Mapping
 from typing import Any, overload
 
+from quorate.data.errors import ParameterError
 from quorate.language.actions import Action, ActionDeclaration
 from quorate.language.code_analysis.constant_reads import model_constants
 from quorate.language.code_analysis.overrides import rebind_property
 from quorate.language.construction.lemma_uses import check_uses, inherited_properties
 from quorate.language.declarations import Declaration, Resolver
 from quorate.language.late_messages import LateBound
-from quorate.language.params import Constant, FixedNodeCount, NodeCount, Param, constant_to_data
+from quorate.language.network_options import KEYWORDS, option_parameters
+from quorate.language.networks import Network
+from quorate.language.params import Constant, FixedNodeCount, NodeCount, Param, constant_to_data, unknown_parameter
 from quorate.language.properties.base import Property
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.properties.probabilistic import MdpQuery
@@ -52,9 +55,21 @@ class ClassMetadata:
                 counts[name] = count if constant is None else FixedNodeCount(count, constant)
         return counts
 
+    def network_options(self) -> dict[str, Param]:
+        """Return the implicit parameters that override a keyword of a network, such as `net.late`."""
+        return option_parameters(self.cls._declarations(Network))
+
     def settable_parameters(self) -> dict[str, Param]:
         """Return everything that `-p` can name. A fixed node count accepts only its own value."""
-        return {**self.literal_counts(), **self.parameters()}
+        return {**self.literal_counts(), **self.parameters(), **self.network_options()}
+
+    def unknown_parameter(self, name: str) -> ParameterError:
+        """Build the error for a name that `-p` cannot set."""
+        options = self.network_options()
+        if options and ("." in name or name in KEYWORDS):
+            hint = f"the options of its networks are {', '.join(options)}"
+            return ParameterError(f"{self.cls.__name__} has no parameter {name}", hint=hint)
+        return unknown_parameter(self.cls.__name__, name, self.parameters() or self.literal_counts())
 
     def model_properties(self) -> tuple[Property, ...]:
         """Return the properties declared in the class body, followed by those listed in `properties`.
@@ -142,6 +157,11 @@ class InstanceMetadata(ClassMetadata):
     def parameter_values(self) -> dict[str, int | bool | str]:
         """The parameter values, as JSON-compatible data."""
         return {name: constant_to_data(value) for name, value in self.parameters_in_use.items()}
+
+    @property
+    def given_options(self) -> dict[str, Constant]:
+        """The values of the network options that were passed to the model."""
+        return {name: value for name, value in self.parameters_in_use.items() if "." in name}
 
     def model_properties(self) -> tuple[Property, ...]:
         """Return the properties, expanding each quantified one into an instance per choice of arguments."""

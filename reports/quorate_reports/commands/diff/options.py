@@ -68,10 +68,11 @@ class DiffOptions:
 def instantiate_models(models: Sequence[type[Model]], options: DiffOptions) -> list[Model]:
     """Instantiate each model with the `-p` options that apply to it. An option that applies to none is an error."""
     names = {text: text.partition("=")[0].strip() for text in options.parameters}
+    known = {model: {*model._meta.parameters(), *model._meta.network_options()} for model in models}
+    unknown = [text for text, name in names.items() if not any(name in own for own in known.values())]
     instances = []
     for model in models:
-        unknown = [text for text, name in names.items() if not any(name in m._meta.parameters() for m in models)]
-        accepted = [text for text, name in names.items() if name in model._meta.parameters()]
+        accepted = [text for text, name in names.items() if name in known[model]]
         points = parse_parameters(model, [*accepted, *unknown])
         if points.swept:
             raise UsageError("diff does not support parameter sweeps", hint="give each parameter one value")

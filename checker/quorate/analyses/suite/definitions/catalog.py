@@ -43,11 +43,11 @@ def bound_fingerprints(
             bounds.append(source.fingerprint(f"the constraint {constraint.name}", constraint))
     late = metadata.late_bound
     if late is not None and (restricting is None or late.span.line in lines):
-        limit = source.member(late.network)[0].late
+        limit = vars(source.model._declared[late.network])["late"]
         bounds.append(source.fingerprint(f"the bound late={limit}", ("late", limit)))
     for name, span in capacity_bounds(source.model).items():
         if restricting is None or span.line in lines:
-            capacity = source.member(name)[0].capacity
+            capacity = vars(source.model._declared[name])["capacity"]
             bounds.append(source.fingerprint(f"the bound capacity={capacity} of {name}", ("capacity", name, capacity)))
     # Some bounds, such as those of timers, exist only in compiled form.
     return tuple(bounds) or (Fingerprinted.of_text("a bound"),)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
-from quorate.data.errors import Exit, QuorateError, Span
+from quorate.data.errors import Exit, LabeledSpan, QuorateError, Span
 from quorate.data.results import CheckResult, PropertyResults
 from quorate.data.verdict import Violated
 from quorate.host.cache import CacheEntry, ResultStore, default_cache_dir
@@ -99,7 +99,7 @@ def serialize_outcome(outcome: CheckOutcome) -> bytes:
     content = io.BytesIO()
     pickler = pickle.Pickler(content)
     # The remaining spans, such as those of bounds, are optional.
-    pickler.dispatch_table = {Span: lambda _: (type(None), ())}
+    pickler.dispatch_table = dict.fromkeys((Span, LabeledSpan), lambda _: (type(None), ()))
     pickler.dump(replace(outcome, result=result, seconds=0.0, is_reused=True))
     return content.getvalue()
 

@@ -1,0 +1,80 @@
+"""The keywords of a `Network` that parameters can override, as in `-p net.late=1`."""
+
+from __future__ import annotations
+
+import copy
+import enum
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from quorate.data.errors import LabeledSpan, ParameterError, Span
+from quorate.language.networks import Network
+from quorate.language.params import Constant, Param, ScaledCapacity
+from quorate.language.source.locations import DeclaringStatement
+
+KEYWORDS = ("late", "capacity", "when_full")
+
+
+class WhenFull(enum.Enum):
+    ERROR = "error"
+    PRUNE = "prune"
+
+
+def option_parameters(networks: Iterable[str]) -> dict[str, Param]:
+    """Return the options of some networks by name. Their defaults only give the type: the declaration has the value."""
+    options = {}
+    for network in networks:
+        options[f"{network}.late"] = Param(0, minimum=0)
+        options[f"{network}.capacity"] = Param(1, minimum=1)
+        options[f"{network}.when_full"] = Param(WhenFull.ERROR)
+    for name, option in options.items():
+        option.name = name
+    return options
+
+
+def given_options(values: Mapping[str, Constant], network: str) -> dict[str, Any]:
+    """Return the options of a network that are among the parameter `values`, by keyword."""
+    return {keyword: values[f"{network}.{keyword}"] for keyword in KEYWORDS if f"{network}.{keyword}" in values}
+
+
+def option_error(model: Any, network: str, keyword: str) -> ParameterError | None:
+    """Return the reason why an option does not apply to a network of a model, or None if it does."""
+    networks = model._declarations(Network)
+    prefix = f"parameter {network}.{keyword}"
+    if keyword != "capacity" and networks[network]._may_be_set:
+        hint = f"declare {network} with duplicates=False, loss=True and a capacity"
+        return ParameterError(f"{prefix} does not apply to the default network, which keeps every message", hint=hint)
+    if keyword == "late" and len(networks) > 1:
+        hint = "carry all message types in one network"
+        return ParameterError(f"{prefix} requires a model with a single network", hint=hint)
+    # The steps that `faults/injection.py` generates compare with the declared capacity.
+    if keyword == "capacity" and model._meta.lookup(f"room_of_{network}") is not None:
+        hint = f"change the capacity in the declaration of {network}"
+        return ParameterError(f"{prefix} cannot be combined with injected duplicates", hint=hint)
+    return None
+
+
+def apply_network_options(model: Any) -> None:
+    """Replace each network in `model._declared` that has options by an edited copy. Raises ParameterError."""
+    for name, declared in model._declared.items():
+        options = given_options(model._meta.parameters_in_use, name)
+        if not options:
+            continue
+        for keyword in options:
+            if (error := option_error(model, name, keyword)) is not None:
+                raise error
+        network = model._declared[name] = copy.copy(declared)
+        if "late" in options:
+            network.late = options["late"]
+        if "capacity" in options:
+            # Unlike a literal, it does not grow with the numbers of nodes.
+            network.capacity = ScaledCapacity(options["capacity"], counts={})
+        if "when_full" in options:
+            network._prunes_when_full = options["when_full"] is WhenFull.PRUNE
+
+
+def bound_span(model: Any, network: str, keyword: str, statement: DeclaringStatement) -> Span:
+    """Return the span whose text names the bound `late=` or `capacity=` in results."""
+    span = statement.keyword_span(keyword, with_name=True)
+    value = given_options(model._meta.parameters_in_use, network).get(keyword)
+    return span if value is None else LabeledSpan(**vars(span), label=f"{network}.{keyword}={value}")
