@@ -8,7 +8,8 @@ import pytest
 from sample_sizes import scaled_range
 
 from quorate import check
-from quorate.analyses.check.auto import policy, smaller_sizes
+from quorate.analyses.check import size_advice
+from quorate.analyses.check.auto import policy
 from quorate.analyses.check.auto.work import SearchMeter
 from quorate.data.errors import Exit
 from quorate.data.reasons.size_advice import PruneWhenFull
@@ -128,9 +129,16 @@ def test_pruning_is_advised_once_only_an_overflow_is_left(only, load):
         **QUICK,
     )
     assert (stopped.exit_code, methods(stopped)) == (Exit.INCONCLUSIVE, [DEFAULT_NETWORK])
-    assert stopped.advice.edits == (
-        PruneWhenFull(('net = Network(Put, order="fifo", capacity=9, when_full="prune")',)),
-    )
+    assert stopped.advice.edits == (PruneWhenFull(("net",)),)
+    assert "-p net.when_full=prune" in str(stopped)
+
+
+def test_the_default_network_decides_a_model_with_network_options(only, load):
+    only(DEFAULT_NETWORK)
+    model = load(counter(network='order="fifo", capacity=9'))(**{"net.when_full": "prune", "net.capacity": 2})
+    result = check(model, strategy="auto", **QUICK)
+    assert (result.exit_code, methods(result)) == (Exit.HOLDS, [DEFAULT_NETWORK])
+    assert result.parameters == {"top": 3, "net.when_full": "prune", "net.capacity": 2}
 
 
 @pytest.mark.parametrize(
@@ -202,13 +210,13 @@ def test_a_violation_that_only_a_smaller_size_has_does_not_count(only, load):
 @pytest.mark.parametrize("options", [{"deadlock": True}, {"properties": ["settles"]}])
 def test_no_size_is_reported_for_what_its_search_would_not_check(only, load, options):
     only(SMALLER_SIZE)
-    model = load(counter(more="\n    @eventually\n    def settles(self):\n        return True\n"))
+    model = load(counter(more="\n    @recoverable\n    def settles(self):\n        return True\n"))
     assert not check(model, strategy="auto", max_states=60, **QUICK, **options).advice.finished
 
 
 def test_finished_sizes_are_reported_with_commands_that_repeat_them(only, quorate, tmp_path, monkeypatch):
     only(SMALLER_SIZE)
-    monkeypatch.setattr(smaller_sizes, "LATE_BOUNDS", ())
+    monkeypatch.setattr(size_advice, "LATE_BOUNDS", ())
     reset = "\n    @action(n=N)\n    def reset(self, n):\n        require(self.got[n] == 3)\n        self.got[n] = 0\n"
     path = tmp_path / "counter.py"
     path.write_text(counter(network=BAG.replace("3", "1"), more=reset + GOAL.format("max(self.got.values()) == 3")))
@@ -219,6 +227,76 @@ def test_finished_sizes_are_reported_with_commands_that_repeat_them(only, quorat
     assert (size["parameters"], size["idle_actions"], size["unreached_goals"]) == ({"top": 2}, ["reset"], ["goal"])
     repeated = json.loads(quorate(*shlex.split(size["command"])[1:], "--format", "json").out)
     assert [item["verdict"] for item in repeated["properties"]] == ["holds within bounds", "vacuous"]
+
+
+LASSO = """\
+from quorate import *
+
+
+class Lasso(Model):
+    top = Bound(3, minimum=2)
+    x = Int(0, 3, init=0)
+    done = Bool(init=False)
+
+    @action(fair="weak")
+    def spin(self):
+        self.x = {spin}
+
+    @action(fair="weak")
+    def finish(self):
+        require({guard})
+        self.done = True
+
+    @{kind}
+    def finishes(self):
+        return {goal}
+"""
+
+
+def lasso(spin="1 - self.x", guard="False", kind="eventually", goal="self.done"):
+    return LASSO.format(spin=spin, guard=guard, kind=kind, goal=goal)
+
+
+@pytest.mark.parametrize("spin", ["1 - self.x", "1"])
+def test_a_lasso_of_a_smaller_size_counts_at_the_declared_one(only, load, spin):
+    only(SMALLER_SIZE)
+    result = check(load(lasso(spin)), strategy="auto", **QUICK)
+    assert (result.exit_code, methods(result)) == (Exit.LIVENESS, [SMALLER_SIZE])
+    assert result.trace.parameters == {"top": 3}
+    assert result.trace.loop is not None
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        pytest.param({"guard": "self.top == 3"}, id="unfair"),
+        pytest.param({"spin": "1", "guard": "self.top == 3"}, id="unfair stuttering"),
+        pytest.param(
+            {"spin": "(self.x + 1) % self.top", "guard": "self.x == 2", "goal": "self.x == 2"}, id="meets goal"
+        ),
+        pytest.param({"spin": "[1, 2, 3 * (self.top == 3), 3][self.x]", "guard": "self.x == 3"}, id="does not close"),
+        pytest.param({"goal": "self.top == 3 and self.x == 1"}, id="satisfied"),
+    ],
+)
+def test_a_lasso_that_only_a_smaller_size_has_does_not_count(only, load, changes):
+    only(SMALLER_SIZE)
+    model = load(lasso(**changes))
+    assert check(model(top=2), strategy="exact", **QUICK).exit_code == Exit.LIVENESS
+    assert check(model, strategy="auto", **QUICK).exit_code == Exit.HOLDS
+
+
+def test_advice_lists_late_first_and_names_the_properties_that_it_leaves_out(only, quorate, tmp_path):
+    only(SMALLER_SIZE)
+    path = tmp_path / "counter.py"
+    more = "\n    @recoverable\n    def returns(self):\n        return True\n"
+    path.write_text(counter(more=more + "\n    @eventually\n    def starts(self):\n        return True\n"))
+    options = "--strategy", "auto", "--no-z3", "--max-states", "150", "--format", "json"
+    data = json.loads(quorate("check", path, *options).out)
+    size = data["finished_sizes"][0]
+    assert (list(size["parameters"]), size["undecided"]) == (["net.late"], ["returns"])
+    assert "left out: returns" in data["notes"][-1]
+    repeated = json.loads(quorate(*shlex.split(size["command"])[1:], "--format", "json").out)
+    assert [item["name"] for item in repeated["properties"]] == ["holds", "starts"]
 
 
 def random_source(draw):
@@ -233,6 +311,7 @@ def random_source(draw):
         "\n    @action(n=N)\n    def rest(self, n):\n        require(len(self.net) == 0)\n        self.got[n] = 3\n",
         "\n    @action(n=N)\n    def go(self, n):\n        require(self.sent[n]==self.top)\n        self.got[n] = 0\n",
         "\n    @eventually_always\n    def settles(self):\n        return min(self.got.values()) == 0\n",
+        "\n    @always_eventually\n    def catches_up(self):\n        return sum(self.got.values()) >= self.top - 2\n",
         "\n    @constraint\n    def calm(self):\n        return sum(self.got.values()) < 4\n",
     ]
     updates = [

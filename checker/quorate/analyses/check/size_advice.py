@@ -7,18 +7,35 @@ from collections.abc import Sequence
 from quorate.analyses.cover.refusals import validate_cover_model
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import QuorateError, UsageError
-from quorate.data.reasons.size_advice import LowerBounds, SizeAdvice
+from quorate.data.reasons.size_advice import LimitLateMessages, LowerBounds, SizeAdvice
 from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.model import Model
+from quorate.language.network_options import option_error
 from quorate.language.properties.base import Property
 from quorate.language.types import NetworkType
 from quorate.search.cover.plan import plan_covering
 
+LATE_BOUNDS = (0, 1)
+
 
 def advise_on_size(build: ModelBuild, selected: Sequence[Property]) -> SizeAdvice | None:
-    """Return the obstacle and the lower bounds, or None if there are neither."""
-    lower = _lower_bounds(build.model)
-    return SizeAdvice(_obstacle(build, selected), () if lower is None else (lower,)) or None
+    """Return the obstacle and the smaller sizes, or None if there are neither."""
+    # `late=` comes first, because it hides fewer bugs than lower bounds do.
+    edits = *late_limits(build.model)[-1:], _lower_bounds(build.model)
+    return SizeAdvice(_obstacle(build, selected), tuple(filter(None, edits))) or None
+
+
+def late_limits(model: Model) -> list[LimitLateMessages]:
+    """Return the values of `late=` that are worth trying and below the model's own, in ascending order."""
+    own = model._meta.late_bound
+    networks = [name for name, kind in model._meta.variables.items() if isinstance(kind, NetworkType)]
+    return [
+        LimitLateMessages(network, late)
+        for network in networks
+        if option_error(model, network, "late") is None
+        for late in LATE_BOUNDS
+        if own is None or late < own.limit
+    ]
 
 
 def _obstacle(build: ModelBuild, selected: Sequence[Property]) -> str | None:

@@ -37,6 +37,8 @@ def command_label(suggestion: SuggestedCommand) -> str:
             return "Resume the search"
         case "use disk":
             return "Search on disk"
+        case "reduce" if " --only " in suggestion.command:
+            return "Search a reduced model (only the named properties; skips unrelated asserts)"
         case "reduce":
             return "Search a reduced model (skips unrelated asserts)"
         case "simulate":

@@ -1,4 +1,4 @@
-"""The code that makes a search large, and the edits that would make it smaller."""
+"""The code that makes a search large, and the parameters that would make it smaller."""
 
 from __future__ import annotations
 
@@ -14,9 +14,17 @@ MAX_SUGGESTIONS = 2
 
 @dataclass(frozen=True)
 class PruneWhenFull:
-    """The `declarations` of networks whose overflow is all that a search has left to rule out."""
+    """The `networks` whose overflow is all that a search has left to rule out."""
 
-    declarations: tuple[str, ...]
+    networks: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class LimitLateMessages:
+    """A value for the `late=` of a `network`."""
+
+    network: str
+    late: int
 
 
 @dataclass(frozen=True)
@@ -26,16 +34,16 @@ class LowerBounds:
     values: tuple[tuple[str, int], ...]
 
 
-SizeEdit: TypeAlias = PruneWhenFull | LowerBounds
+SizeEdit: TypeAlias = PruneWhenFull | LimitLateMessages | LowerBounds
 
 
 @dataclass(frozen=True)
 class FinishedSize:
-    """A smaller instance without a safety violation: its lowered `parameters`, and the edited `declarations` of its
-    networks. The command line fills in the `command` that repeats its search."""
+    """A smaller instance without a violation: its lowered `parameters`, and the temporal properties that are
+    `undecided` there. The command line fills in the `command` that repeats its search without those."""
 
     parameters: tuple[tuple[str, int], ...]
-    declarations: tuple[str, ...]
+    undecided: tuple[str, ...]
     idle_actions: tuple[str, ...]
     unreached_goals: tuple[str, ...]
     command: str | None = None
@@ -61,9 +69,9 @@ def describe_size_advice(advice: SizeAdvice) -> str:
 
 
 def _describe_finished(size: FinishedSize) -> str:
-    edit = ", after this edit" if size.declarations else ""
-    lines = [f"No safety violation at a smaller size, which may hide a bug{edit}:"]
-    lines += (f"    {line}" for line in (*size.declarations, size.command or _flags(size.parameters)) if line)
+    lines = ["No violation at a smaller size, which may hide a bug:", f"    {size.command or _flags(size.parameters)}"]
+    if size.undecided:
+        lines.append(f"Undecided there, and so left out: {join_names(size.undecided)}.")
     if size.idle_actions:
         lines.append(f"Never fired there: {join_names(size.idle_actions)}.")
     if size.unreached_goals:
@@ -77,12 +85,14 @@ def _flags(values: tuple[tuple[str, int], ...]) -> str:
 
 def _describe_edit(edit: SizeEdit) -> str:
     match edit:
-        case PruneWhenFull(declarations):
-            lines = "".join(f"\n    {declaration}" for declaration in declarations)
+        case PruneWhenFull(networks):
+            flags = " ".join(f"-p {network}.when_full=prune" for network in networks)
             return (
                 "The invariants hold for any capacity, but only the exact search can rule out an overflow. "
-                f"To make the capacity a bound instead, write:{lines}"
+                f"To make the capacity a bound instead, add:\n    {flags}"
             )
+        case LimitLateMessages(network, late):
+            return f"Limit the late messages, which misses any bug that needs more:\n    -p {network}.late={late}"
         case LowerBounds(values):
             return f"Lower the bounds, which misses any bug that needs higher values:\n    {_flags(values)}"
         case _:

@@ -59,19 +59,6 @@ def hint_for_large_set(model: type, name: str) -> str | None:
     return _hint("Set", _with_size(declared.node, candidates[0], "Set"), None)
 
 
-def source_with_keywords(model: type, name: str, callee: str, keywords: Mapping[str, int | str | None]) -> str:
-    """Return the declaration of `name` with `keywords` in its call of `callee`, or a sketch if that call is unclear.
-    The value None removes a keyword."""
-    declared = find_declaration(model, name)
-    added = [ast.keyword(keyword, ast.Constant(value)) for keyword, value in keywords.items() if value is not None]
-    calls = [] if declared is None else _calls_of(declared.node, callee)
-    # `set[T]` declares a set without a call.
-    if declared is None or len(calls) != 1 or "set[" in ast.unparse(declared.node):
-        return f"{callee}({', '.join(['...', *map(ast.unparse, added)])})"
-    kept = [keyword for keyword in calls[0].keywords if keyword.arg not in keywords]
-    return unparse_with(declared.node, {calls[0]: ast.Call(calls[0].func, calls[0].args, [*kept, *added])})
-
-
 def hint_for_unbounded_int(model: type, name: str) -> str:
     """Suggest bounds for each `Int()` in the declaration of the variable `name`, or else in a type that it uses."""
     meaning = "the lowest and the highest value; only `quorate prove` supports Int()"

@@ -93,13 +93,13 @@ def suggest_next_steps(
 
 def with_commands(advice: SizeAdvice, model: Model, options: CheckOptions) -> SizeAdvice:
     """Give each finished size the command that repeats its search."""
-    selected = selected_properties(model, options.only)
-    safety = tuple(prop.name for prop in selected if not prop.is_temporal)
-    scope = _CheckScopeOptions.from_check(options if len(safety) == len(selected) else replace(options, only=safety))
-    sizes = (
-        replace(size, command=shell_command("check", scope, _nondefault_parameters(model) | dict(size.parameters)))
-        for size in advice.finished
-    )
+    selected = [prop.name for prop in selected_properties(model, options.only)]
+    sizes = []
+    for size in advice.finished:
+        only = tuple(name for name in selected if name not in size.undecided) if size.undecided else options.only
+        scope = _CheckScopeOptions.from_check(replace(options, only=only))
+        parameters = _nondefault_parameters(model) | dict(size.parameters)
+        sizes.append(replace(size, command=shell_command("check", scope, parameters)))
     return replace(advice, finished=tuple(sizes))
 
 

@@ -30,7 +30,6 @@ from quorate.data.reasons.size_advice import PruneWhenFull, SizeAdvice
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated
-from quorate.language.hints.size_hints import source_with_keywords
 from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.model import Model
 from quorate.language.networks import PruningNetworkType
@@ -169,9 +168,7 @@ class DefaultNetworkEngine(CoveringEngine):
             return advice
         if any(may_be_default(self.exact.model, name) for name in networks):
             return advice
-        model = type(self.exact.model)
-        edits = (source_with_keywords(model, name, "Network", {"when_full": "prune"}) for name in networks)
-        return replace(advice, obstacle=None, edits=(PruneWhenFull(tuple(edits)),))
+        return replace(advice, obstacle=None, edits=(PruneWhenFull(tuple(networks)),))
 
 
 def _why_impossible(model: Model, trace: Trace, position: int, state: State) -> str:

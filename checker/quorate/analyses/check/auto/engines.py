@@ -9,8 +9,8 @@ from functools import cached_property, partial
 from quorate.analyses.check.auto.covering import CoveringEngine
 from quorate.analyses.check.auto.default_network import DefaultNetworkEngine, default_network_build
 from quorate.analyses.check.auto.side_engine import SideEngine
-from quorate.analyses.check.auto.smaller_sizes import SmallerSizesEngine
-from quorate.analyses.check.auto.work import SECOND, work_of_steps
+from quorate.analyses.check.auto.smaller_sizes import KINDS_WITHOUT_LASSOS, SmallerSizesEngine
+from quorate.analyses.check.auto.work import GRAPH_FACTOR, SECOND, work_of_steps
 from quorate.analyses.check.partial_graph import search_partial_graph
 from quorate.analyses.cover.refusals import can_cover, covering_applies
 from quorate.analyses.simulate.random_search import RandomWalkSearch
@@ -28,8 +28,6 @@ SEED = 1
 WALKS_PER_TURN = 64
 FIRST_GRAPH_STATES = 2_000
 GRAPH_GROWTH = 4
-GRAPH_FACTOR = 6
-"""How much more than its search a partial graph costs, with its edges and cycles."""
 
 
 class _WalkEngine(SideEngine):
@@ -104,9 +102,9 @@ def side_engines(exact: Exploration, answers: dict[str, PropertyResult], stack: 
 
 
 def _can_search_smaller_sizes(exact: Exploration) -> bool:
-    """Return False unless such a search checks all the safety that the check selects, and there is some."""
-    has_safety = not exact.selected or not all(prop.is_temporal for prop in exact.selected)
-    return has_safety and not (exact.is_interpreted or exact.options.keep_going or exact.options.deadlock)
+    """Return False unless such a search checks all the safety that the check selects, and some property."""
+    has_subject = not exact.selected or any(prop.kind not in KINDS_WITHOUT_LASSOS for prop in exact.selected)
+    return has_subject and not (exact.is_interpreted or exact.options.keep_going or exact.options.deadlock)
 
 
 def _can_cover_some_property(exact: Exploration) -> bool:

@@ -15,13 +15,17 @@ from quorate.data.results import PropertyResult
 from quorate.data.trace import StepData, Trace
 from quorate.execution.conditions import ConditionError, violated_constraint
 from quorate.execution.divergence.versioned_step import VersionedStep
+from quorate.execution.explanation.explain_violation import with_notes
+from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action
 from quorate.language.model import Model, derive_model
 from quorate.language.networks import Network
+from quorate.language.properties.base import Property
 from quorate.language.state import State, value_to_data
 from quorate.language.types import NetworkType, loss_actions
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.exploration import Exploration
 from quorate.search.limits import run_until_stopped
+from quorate.search.liveness.run_replay import RunReplay
 from quorate.search.options import SearchOptions
 from quorate.search.verdicts import CheckResultBuilder
 
@@ -80,6 +84,41 @@ def replay_as_declared(exact: Exploration, trace: Trace) -> ReplayedRun:
         builder = CheckResultBuilder(exact.model, exact.kernel, search, exact.compiled, stopped, {}, exact.cache_dir)
         declared, implicit = builder.replay_safety(deadlock=options.deadlock)
     return ReplayedRun(steps, states[-1], [*declared, *implicit])
+
+
+def replay_lasso_as_declared(exact: Exploration, prop: Property, trace: Trace) -> Trace | None:
+    """Return the counterexample to a temporal property that the steps of a related model's lasso give in the model of
+    `exact`. Return None unless that model can take them, and the loop closes, is fair and violates the property."""
+    for start in _likely_starts(exact, trace):
+        taken, states = _follow(exact.model, start, trace)
+        # An inserted loss would shift the loop.
+        if taken + 1 == len(trace.steps) == len(states):
+            with suppress(ConditionError):
+                if (counterexample := _as_counterexample(exact, prop, trace, states)) is not None:
+                    return counterexample
+    return None
+
+
+def _as_counterexample(exact: Exploration, prop: Property, trace: Trace, states: list[State]) -> Trace | None:
+    model, loop = exact.model, trace.loop
+    replay = RunReplay(model, exact.search)
+    verdict = LassoVerdict(prop, model, states, loop)
+    if loop is None:
+        if not verdict.is_bad_prefix:
+            return None
+        return replay.replay.build_trace(prop.kind, prop.name, states, reason=verdict.explain())
+    steps = []
+    for state, wanted in zip(states[loop:], trace.steps[loop + 1 :], strict=False):
+        step = VersionedStep(model, state, str(wanted.action), wanted.arguments).successor
+        # A step that changes nothing at this size does not count for fairness.
+        if step is None or step.state is None or step.state._is_identical(state):
+            return None
+        steps.append(step)
+    if states[-1] != states[loop] or not verdict.is_violated or find_starved_action(model, states, loop, steps):
+        return None
+    counterexample = replay.lasso_trace(prop, states, loop, steps)
+    note = replay.describe_starvation(states, loop, steps)
+    return counterexample if note is None else with_notes(counterexample, note)
 
 
 def _likely_starts(exact: Exploration, trace: Trace) -> list[State]:

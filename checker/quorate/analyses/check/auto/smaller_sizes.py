@@ -7,162 +7,169 @@ their lowest values, and are raised in turn. A size that exceeds the budget is t
 from __future__ import annotations
 
 import math
-import operator
-from collections.abc import Generator, Iterator
-from dataclasses import dataclass, replace
-from functools import cached_property
-from typing import Any
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any, TypeAlias
 
 from quorate.analyses.check.auto.related_models import (
     consuming_networks,
-    may_be_default,
     replay_as_declared,
-    with_networks,
+    replay_lasso_as_declared,
 )
 from quorate.analyses.check.auto.side_engine import SideEngine
-from quorate.analyses.check.auto.work import PER_COVERING_UNIT, SECOND, SearchMeter
+from quorate.analyses.check.auto.work import GRAPH_FACTOR, PER_COVERING_UNIT, SECOND, SearchMeter
+from quorate.analyses.check.size_advice import late_limits
 from quorate.analyses.cover.refusals import covering_applies
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, ParameterError, UsageError
 from quorate.data.reasons.inconclusive import LimitReached
-from quorate.data.reasons.size_advice import FinishedSize, LowerBounds, SizeAdvice
-from quorate.data.verdict import Inconclusive, Violated
-from quorate.language.hints.size_hints import source_with_keywords
+from quorate.data.reasons.size_advice import FinishedSize, PruneWhenFull, SizeAdvice
+from quorate.data.results import PropertyResult
+from quorate.data.trace import Trace
+from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Violated
+from quorate.language.fair_loss import implicitly_lossy_networks
 from quorate.language.inspection.active_assumptions import satisfies_assumptions
 from quorate.language.inspection.size_parameters import size_parameters
+from quorate.language.loading.property_selection import non_temporal_properties
+from quorate.language.model import Model
+from quorate.language.network_options import option_error
 from quorate.language.networks import PruningNetworkType
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_steps import step_label
-from quorate.language.types import NetworkType
 from quorate.search.exploration import Exploration, SearchRun
 from quorate.search.limits import StopAtLimit
 from quorate.search.options import SearchOptions
 
-LATE_BOUNDS = (0, 1)
 COMPILATION_WORK = 0.5 * SECOND
 FIRST_BUDGET = 1 * SECOND
 BUDGET_GROWTH = 4
 MAX_REPORTED_SIZES = 2
+KINDS_WITHOUT_LASSOS = ("recoverable", "refines")
+
+Size: TypeAlias = Mapping[str, int]
+"""The parameters that are below their declared values."""
 
 
-@dataclass(frozen=True)
-class _Size:
-    """The values of the bounds and of the pruning capacities, and a `late=`."""
+def _is_within(size: Size, other: Size) -> bool:
+    return all(size.get(name, math.inf) <= value for name, value in other.items())
 
-    values: tuple[int, ...]
-    late: float = math.inf
 
-    def is_within(self, other: _Size) -> bool:
-        return self.late <= other.late and all(map(operator.le, self.values, other.values))
+def _ranges(model: Model) -> dict[str, range]:
+    """Return the values of each bound and pruning capacity that can be lowered, without the declared value."""
+    ranges = {}
+    for name, size in size_parameters(model).items():
+        if size.is_bound:
+            # Zero usually disables a part of the protocol, unless that part is optional, such as one restart.
+            ranges[name] = range(max(size.minimum or 0, 1 if size.value > 1 else 0), size.value)
+    for name, kind in consuming_networks(model).items():
+        if isinstance(kind, PruningNetworkType) and option_error(model, name, "capacity") is None:
+            ranges[f"{name}.capacity"] = range(1, kind.capacity)
+    return {name: values for name, values in ranges.items() if values}
 
 
 class SmallerSizesEngine(SideEngine):
     method = "a search of a smaller size"
     work = 0.1 * SECOND
-    _budget: float = FIRST_BUDGET
-    _is_idle = False
-    """True if no action fired at the latest finished size."""
 
-    @cached_property
-    def _finished(self) -> dict[_Size, FinishedSize]:
-        """The finished sizes that no other one exceeds."""
-        return {}
+    def __init__(self, exact: Exploration, answers: dict[str, PropertyResult]) -> None:
+        super().__init__(exact, answers)
+        self._properties = {prop.name for prop in exact.selected if prop.kind not in KINDS_WITHOUT_LASSOS}
+        self._ranges = _ranges(exact.model)
+        self._late_sizes: list[Size] = [{f"{limit.network}.late": limit.late} for limit in late_limits(exact.model)]
+        self._starts = [*self._late_sizes, {name: values[0] for name, values in self._ranges.items()}]
+        """The sizes that are yet to get the current budget."""
+        self._raises: list[Size] = []
+        self._budget: float = FIRST_BUDGET
+        self._too_large: list[Size] = []
+        """The sizes that wait for the next budget."""
+        self._done: list[Size] = []
+        self._finished: list[FinishedSize] = []
+        """The sizes without a violation that no other one exceeds."""
+        self._is_liveness_too_large = False
+        """True if, within the current budget, only covering has finished some size."""
+        self._is_idle = False
+        """True if no action fired at the latest finished size."""
 
-    @cached_property
-    def _ranges(self) -> dict[str, range]:
-        model = self.exact.model
-        ranges = {}
-        for name, size in size_parameters(model).items():
-            if size.is_bound:
-                # Zero usually disables a part of the protocol, unless that part is optional, such as one restart.
-                lowest = max(size.minimum or 0, 1 if size.value > 1 else 0)
-                ranges[name] = range(min(lowest, size.value), size.value + 1)
-        for name, kind in consuming_networks(model).items():
-            if isinstance(kind, PruningNetworkType):
-                # A literal capacity grows with the numbers of nodes.
-                ranges[name] = range(1, max(1, kind.capacity // model._resolver.growth) + 1)
-        return ranges
-
-    @cached_property
-    def _turns(self) -> Iterator[None]:
-        return self._search_sizes()
+    # -- the order of the sizes
 
     def _advance(self) -> None:
-        if next(self._turns, self) is self:
+        size = self._next_size()
+        if size is None:
             self.close()
+        elif self._search(size):
+            self._done.append(size)
+            self._raises = self._raised(size)
+        else:
+            self._too_large.append(size)
 
-    def _search_sizes(self) -> Iterator[None]:
-        """Search the sizes in order, and pause after each."""
-        declared = _Size(tuple(values[-1] for values in self._ranges.values()))
-        lowest = _Size(tuple(values[0] for values in self._ranges.values()))
-        waiting = [replace(declared, late=late) for late in self._late_bounds()]
-        waiting += [] if lowest == declared else [lowest]
-        done: list[_Size] = []
-        while waiting:
-            too_large: list[_Size] = []
-            for first in waiting:
-                candidates = [first]
-                while candidates:
-                    size = candidates.pop(0)
-                    if size == declared or any(size.is_within(other) for other in done):
-                        continue
-                    if any(other.is_within(size) for other in too_large):
-                        too_large += [size] if size == first else []
-                    elif (yield from self._take_turn_at(size)):
-                        done.append(size)
-                        candidates = self._raised(size)
-                    else:
-                        too_large.append(size)
-            waiting = too_large
-            self._budget *= BUDGET_GROWTH
+    def _next_size(self) -> Size | None:
+        """Return a raise of the latest size, or else the next start. Once neither is left, the budget grows."""
+        while self._raises:
+            size = self._raises.pop(0)
+            if self._is_new(size) and not self._exceeds_budget(size):
+                return size
+        while self._starts or self._too_large:
+            if not self._starts:
+                self._starts, self._too_large = self._too_large, []
+                self._budget *= BUDGET_GROWTH
+                self._is_liveness_too_large = False
+            size = self._starts.pop(0)
+            if not self._is_new(size):
+                continue
+            if not self._exceeds_budget(size):
+                return size
+            self._too_large.append(size)
+        return None
 
-    def _take_turn_at(self, size: _Size) -> Generator[None, None, bool]:
-        is_done = self._search(size)
-        yield
-        return is_done
+    def _is_new(self, size: Size) -> bool:
+        # The empty size is the declared one, which is left to the exact search.
+        return bool(size) and not any(_is_within(size, other) for other in self._done)
 
-    def _late_bounds(self) -> Iterator[int]:
-        model = self.exact.model
-        networks = [name for name, kind in model._meta.variables.items() if isinstance(kind, NetworkType)]
-        if len(networks) == 1 and not may_be_default(model, networks[0]):
-            declared = model._meta.late_bound
-            yield from (late for late in LATE_BOUNDS if declared is None or late < declared.limit)
+    def _exceeds_budget(self, size: Size) -> bool:
+        return any(_is_within(other, size) for other in self._too_large)
 
-    def _raised(self, size: _Size) -> list[_Size]:
+    def _raised(self, size: Size) -> list[Size]:
         """Return the sizes that raise one value, those first that are closest to their lowest."""
-        ranges = list(self._ranges.values())
-        raisable = [n for n, value in enumerate(size.values) if value + 1 in ranges[n]]
-        raisable.sort(key=lambda n: ranges[n].index(size.values[n]))
+        names = [name for name in self._ranges if name in size]
+        names.sort(key=lambda name: self._ranges[name].index(size[name]))
         if self._is_idle:
             # The first broadcast may not fit.
-            networks = consuming_networks(self.exact.model)
-            raisable.sort(key=lambda n: list(self._ranges)[n] not in networks)
-        return [_Size(tuple(value + (i == n) for i, value in enumerate(size.values))) for n in raisable]
+            names.sort(key=lambda name: not name.endswith(".capacity"))
+        raised = ({**size, name: size[name] + 1} for name in names)
+        return [{name: value for name, value in larger.items() if value in self._ranges[name]} for larger in raised]
 
-    def _search(self, size: _Size) -> bool:
+    # -- the search of one size
+
+    def _search(self, size: Size) -> bool:
         """Search one size. Return False if a larger budget may show more."""
-        self.work += COMPILATION_WORK
+        if not satisfies_assumptions(self.exact.model, size):
+            return True
         try:
-            with self._start(size) as run:
-                return self._conclude(size, run)
+            build = self.exact.build.with_parameters(size)
+            # A property that is quantified over a range may have fewer instances.
+            selected = tuple(prop for prop in build.model._meta.model_properties() if prop.name in self._properties)
+            safety = non_temporal_properties(selected)
+            if not safety or safety == selected or not covering_applies(build, safety):
+                return self._search_properties(size, build, selected)
+            # Covering is much faster for safety alone, and so decides which sizes are too large.
+            is_done = self._search_properties(size, build, safety)
+            if is_done and not self._is_liveness_too_large:
+                self._is_liveness_too_large = not self._search_properties(size, build, selected)
+            return is_done
         except (LoadError, ParameterError, UsageError):
             # The declarations rule this size out.
             return True
 
-    def _start(self, size: _Size) -> SearchRun[Any]:
-        exact = self.exact
-        bounds, keywords = self._changes(size)
-        if not satisfies_assumptions(exact.model, bounds):
-            raise ParameterError("an assumption excludes this size")
-        build = with_networks(exact.build.with_parameters(bounds), keywords)
-        selected = self._safety_of(build)
+    def _start(self, build: ModelBuild, selected: tuple[Property, ...]) -> SearchRun[Any]:
+        given = self.exact.options
         limits = self._remaining_limits()
-        options = SearchOptions(limits, exact.options.interrupted, threads=1, symmetry=exact.options.symmetry)
+        options = SearchOptions(limits, given.interrupted, threads=1, symmetry=given.symmetry, with_advice=False)
         if covering_applies(build, selected):
             return CoverRun(build, selected, options, self._budget / PER_COVERING_UNIT)
-        has_late_bound = build.model._meta.late_bound is not None
-        run = Exploration(build, selected, options, skips_transient=has_late_bound, may_compact=True)
+        needs_graph = any(prop.is_temporal for prop in selected)
+        skips_transient = build.model._meta.late_bound is not None and not needs_graph
+        run = Exploration(build, selected, options, skips_transient=skips_transient, may_compact=not needs_graph)
         meter = SearchMeter(run.search)
         spent = self.work
 
@@ -174,61 +181,83 @@ class SmallerSizesEngine(SideEngine):
         run.search.on_block = enforce_budget
         return run
 
-    def _safety_of(self, build: ModelBuild) -> tuple[Property, ...]:
-        # A property that is quantified over a range may have fewer instances.
-        names = {prop.name for prop in self.exact.selected if not prop.is_temporal}
-        return tuple(prop for prop in build.model._meta.model_properties() if prop.name in names)
+    def _search_properties(self, size: Size, build: ModelBuild, selected: tuple[Property, ...]) -> bool:
+        self.work += COMPILATION_WORK
+        spent = self.work
+        with self._start(build, selected) as run:
+            stopped = run.run()
+            if isinstance(run.search, CoveredSpace):
+                self.work += PER_COVERING_UNIT * run.search.work
+            if stopped is not None and stopped.cause != "states":
+                # The next turn reports a limit of the whole check.
+                return False
+            verdicts = run.finish(stopped).verdicts
+            safety, implicit = verdicts.replay_safety(deadlock=False)
+            failures = [item.verdict.trace for item in (*safety, *implicit) if isinstance(item.verdict, Violated)]
+            self._replay_safety(failures)
+            if failures or stopped is not None:
+                return bool(failures)
+            liveness = verdicts.decide_liveness()
+            if liveness:
+                self.work += COMPILATION_WORK + (GRAPH_FACTOR - 1) * (self.work - spent)
+            self._replay_liveness(liveness)
+            if not any(isinstance(item.verdict, Violated) for item in self.answers.values()):
+                self._record(size, run, safety, liveness)
+            return True
 
-    def _changes(self, size: _Size) -> tuple[dict[str, int], dict[str, dict[str, int]]]:
-        """Return the lowered bounds, and the new keywords of each network."""
-        networks = consuming_networks(self.exact.model)
-        values = zip(self._ranges, size.values, strict=True)
-        lowered = {name: value for name, value in values if value < self._ranges[name][-1]}
-        keywords = {name: {"capacity": value} for name, value in lowered.items() if name in networks}
-        if size.late in LATE_BOUNDS:
-            keywords = {name: {"late": int(size.late)} for name in networks}
-        return {name: value for name, value in lowered.items() if name not in networks}, keywords
-
-    def _conclude(self, size: _Size, run: SearchRun[Any]) -> bool:
-        stopped = run.run()
-        if isinstance(run.search, CoveredSpace):
-            self.work += PER_COVERING_UNIT * run.search.work
-        if stopped is not None and stopped.cause != "states":
-            # The next turn reports a limit of the whole check.
-            return False
-        declared, implicit = run.finish(stopped).verdicts.replay_safety(deadlock=False)
-        failures = [item.verdict.trace for item in (*declared, *implicit) if isinstance(item.verdict, Violated)]
+    def _replay_safety(self, failures: Sequence[Trace]) -> None:
         for trace in failures:
             results = replay_as_declared(self.exact, trace).results
             self._answer(item for item in results if isinstance(item.verdict, Violated))
-        if not failures and all(not isinstance(item.verdict, Inconclusive) for item in declared) and stopped is None:
-            self._record(size, run, [item.name for item in declared if item.kind == "reachable" and not item.witness])
-        return bool(failures) or stopped is None
 
-    def _record(self, size: _Size, run: SearchRun[Any], unreached: list[str]) -> None:
+    def _replay_liveness(self, results: Sequence[PropertyResult]) -> None:
+        declared = {prop.name: prop for prop in self.exact.selected}
+        for item in results:
+            if isinstance(item.verdict, Violated):
+                trace = replay_lasso_as_declared(self.exact, declared[item.name], item.verdict.trace)
+                self._answer([] if trace is None else [replace(item, verdict=Violated(trace))])
+
+    # -- advice
+
+    def _record(
+        self, size: Size, run: SearchRun[Any], safety: Sequence[PropertyResult], liveness: Sequence[PropertyResult]
+    ) -> None:
         fired: dict[str, bool] = {}
         for action, count in zip(run.kernel.system.actions, run.search.stats.generated, strict=True):
             label = step_label(run.model, action.name)
             fired[label] = fired.get(label, False) or bool(count)
         self._is_idle = not any(fired.values())
-        if self._is_idle:
+        # On the default network, a pass would need a second search under fair loss.
+        has_passes = not implicitly_lossy_networks(run.model)
+        passed = {item.name for item in liveness if has_passes and isinstance(item.verdict, Holds | HoldsWithinBounds)}
+        undecided = tuple(prop.name for prop in self.exact.selected if prop.is_temporal and prop.name not in passed)
+        decides_nothing = bool(undecided) and not (safety or passed)
+        if self._is_idle or decides_nothing or any(isinstance(item.verdict, Inconclusive) for item in safety):
             return
-        bounds, keywords = self._changes(size)
-        model = type(self.exact.model)
-        for smaller in [other for other in self._finished if other.is_within(size)]:
-            del self._finished[smaller]
-        self._finished[size] = FinishedSize(
-            parameters=tuple(bounds.items()),
-            declarations=tuple(source_with_keywords(model, name, "Network", own) for name, own in keywords.items()),
+        finished = FinishedSize(
+            parameters=tuple(size.items()),
+            undecided=undecided,
             idle_actions=tuple(label for label, has_fired in fired.items() if not has_fired),
-            unreached_goals=tuple(unreached),
+            unreached_goals=tuple(item.name for item in safety if item.kind == "reachable" and not item.witness),
         )
+        self._finished = [other for other in self._finished if not _supersedes(finished, other)]
+        self._finished.append(finished)
 
     def advise(self, advice: SizeAdvice) -> SizeAdvice:
         if not self._finished:
             return advice
-        edits = tuple(edit for edit in advice.edits if not isinstance(edit, LowerBounds))
-        # The latest sizes needed the largest budgets, and say more if all actions fire.
-        latest_first = list(self._finished.values())[::-1]
-        ranked = sorted(latest_first, key=lambda size: len(size.idle_actions))
+
+        def rank(size: FinishedSize) -> tuple[bool, int]:
+            # `late=` hides fewer bugs than lower bounds do.
+            return dict(size.parameters) not in self._late_sizes, len(size.idle_actions)
+
+        # Among equals, the latest sizes needed the largest budgets.
+        latest_first = self._finished[::-1]
+        ranked = sorted(latest_first, key=rank)
+        edits = tuple(edit for edit in advice.edits if isinstance(edit, PruneWhenFull))
         return replace(advice, edits=edits, finished=tuple(ranked[:MAX_REPORTED_SIZES]))
+
+
+def _supersedes(size: FinishedSize, other: FinishedSize) -> bool:
+    """Return True if a size is at least as large as another, and decides every property that the other decides."""
+    return _is_within(dict(other.parameters), dict(size.parameters)) and set(size.undecided) <= set(other.undecided)

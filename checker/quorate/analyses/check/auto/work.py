@@ -15,6 +15,8 @@ PER_CANONICAL_WORD = 25
 MAX_CANONICAL_WORDS = 20
 """A wider state is mostly an empty bitset of messages."""
 PER_COVERING_UNIT = 500
+GRAPH_FACTOR = 6
+"""How much more than its search a state graph costs, with its edges and cycles."""
 
 
 def work_of_steps(kernel: Kernel, states: float, steps: float) -> float:
