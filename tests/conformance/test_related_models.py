@@ -271,9 +271,7 @@ def test_a_lasso_of_a_smaller_size_counts_at_the_declared_one(only, load, spin):
     [
         pytest.param({"guard": "self.top == 3"}, id="unfair"),
         pytest.param({"spin": "1", "guard": "self.top == 3"}, id="unfair stuttering"),
-        pytest.param(
-            {"spin": "(self.x + 1) % self.top", "guard": "self.x == 2", "goal": "self.x == 2"}, id="meets goal"
-        ),
+        pytest.param({"spin": "(self.x + 1) % self.top", "guard": "self.x == 2", "goal": "self.x == 2"}, id="goal"),
         pytest.param({"spin": "[1, 2, 3 * (self.top == 3), 3][self.x]", "guard": "self.x == 3"}, id="does not close"),
         pytest.param({"goal": "self.top == 3 and self.x == 1"}, id="satisfied"),
     ],
@@ -290,7 +288,7 @@ def test_advice_lists_late_first_and_names_the_properties_that_it_leaves_out(onl
     path = tmp_path / "counter.py"
     more = "\n    @recoverable\n    def returns(self):\n        return True\n"
     path.write_text(counter(more=more + "\n    @eventually\n    def starts(self):\n        return True\n"))
-    options = "--strategy", "auto", "--no-z3", "--max-states", "150", "--format", "json"
+    options = "--strategy", "auto", "--no-z3", "--max-states", "50", "--format", "json"
     data = json.loads(quorate("check", path, *options).out)
     size = data["finished_sizes"][0]
     assert (list(size["parameters"]), size["undecided"]) == (["net.late"], ["returns"])

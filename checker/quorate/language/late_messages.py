@@ -13,7 +13,7 @@ from quorate.language.actions import StepPruned, within
 from quorate.language.network_options import bound_span
 from quorate.language.networks import Network, QueueFull
 from quorate.language.reserved_names import error_at
-from quorate.language.source.locations import exception_span, find_declaration
+from quorate.language.source.locations import exception_span
 from quorate.language.state import State
 from quorate.language.types import NetworkType, NetworkValue
 
@@ -70,9 +70,4 @@ def resolve_late_bound(model: Any) -> LateBound | None:
     limit = model._resolver.resolve_int(networks[name].late, f"the late= of {name}")
     if limit < 0:
         raise ParameterError(f"the late= of {name} is negative: {limit}")
-    # A generated subclass may hold an edited copy of the declaration.
-    statement = next(filter(None, (find_declaration(base, name) for base in type(model).__mro__)), None)
-    if statement is None:
-        hint = f"declare {name} in the class body"
-        raise error_at(type(model), "Q009", f"the source of {name}, which has late=, cannot be read", name, hint)
-    return LateBound(name, model._meta.variables[name], limit, bound_span(model, name, "late", statement))
+    return LateBound(name, model._meta.variables[name], limit, bound_span(model, name, "late"))

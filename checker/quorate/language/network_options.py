@@ -10,7 +10,8 @@ from typing import Any
 from quorate.data.errors import LabeledSpan, ParameterError, Span
 from quorate.language.networks import Network
 from quorate.language.params import Constant, Param, ScaledCapacity
-from quorate.language.source.locations import DeclaringStatement
+from quorate.language.reserved_names import error_at
+from quorate.language.source.locations import find_declaration
 
 KEYWORDS = ("late", "capacity", "when_full")
 
@@ -58,12 +59,14 @@ def apply_network_options(model: Any) -> None:
     """Replace each network in `model._declared` that has options by an edited copy. Raises ParameterError."""
     for name, declared in model._declared.items():
         options = given_options(model._meta.parameters_in_use, name)
-        if not options:
+        # A generated subclass may declare such a copy, with further edits.
+        if not options or declared._has_options:
             continue
         for keyword in options:
             if (error := option_error(model, name, keyword)) is not None:
                 raise error
         network = model._declared[name] = copy.copy(declared)
+        network._has_options = True
         if "late" in options:
             network.late = options["late"]
         if "capacity" in options:
@@ -73,8 +76,14 @@ def apply_network_options(model: Any) -> None:
             network._prunes_when_full = options["when_full"] is WhenFull.PRUNE
 
 
-def bound_span(model: Any, network: str, keyword: str, statement: DeclaringStatement) -> Span:
-    """Return the span whose text names the bound `late=` or `capacity=` in results."""
+def bound_span(model: Any, network: str, keyword: str) -> Span:
+    """Return the span whose text names the bound `late=` or `capacity=` in results. Raises LoadError without source."""
+    # A generated subclass may hold an edited copy of the declaration.
+    statements = (find_declaration(base, network) for base in type(model).__mro__)
+    statement = next(filter(None, statements), None)
+    if statement is None:
+        problem = f"the source of {network}, whose {keyword}= is a bound, cannot be read"
+        raise error_at(type(model), "Q009", problem, network, f"declare {network} in the class body")
     span = statement.keyword_span(keyword, with_name=True)
     value = given_options(model._meta.parameters_in_use, network).get(keyword)
     return span if value is None else LabeledSpan(**vars(span), label=f"{network}.{keyword}={value}")

@@ -1,4 +1,4 @@
-"""`-p net.late=1` and its kin act as the keywords of the network's declaration do."""
+"""`-p net.late=1` and the other network options act as the keywords of the network's declaration do."""
 
 import json
 import pickle
@@ -37,6 +37,7 @@ class Pings(Model):
         return self.sent - self.got < 3
 """
 FIFO = ', order="fifo", capacity=4'
+PRUNING = ', order="fifo", capacity=1, when_full="prune"'
 
 
 @pytest.fixture
@@ -56,7 +57,7 @@ def write(tmp_path):
         ({"net.late": 1}, FIFO + ", late=1", "net.late=1"),
         (
             {"net.capacity": 1, "net.when_full": "prune"},
-            ', order="fifo", capacity=1, when_full="prune"',
+            PRUNING,
             "net.capacity=1",
         ),
     ],
@@ -99,7 +100,7 @@ def test_a_bad_option_is_explained(quorate, write, keywords, option, message):
 
 
 def test_injected_duplicates_refuse_another_capacity(write):
-    model = load_with_faults(write(), FaultBudgets(duplicate=1))
+    model = load_with_faults(write(), FaultBudgets(duplication=1))
     with pytest.raises(ParameterError, match="injected duplicates"):
         model(**{"net.capacity": 2})
 

@@ -11,6 +11,7 @@ from quorate.data.reasons.size_advice import LimitLateMessages, LowerBounds, Siz
 from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.model import Model
 from quorate.language.network_options import option_error
+from quorate.language.networks import PruningNetworkType
 from quorate.language.properties.base import Property
 from quorate.language.types import NetworkType
 from quorate.search.cover.plan import plan_covering
@@ -38,6 +39,19 @@ def late_limits(model: Model) -> list[LimitLateMessages]:
     ]
 
 
+def lower_values(model: Model) -> dict[str, range]:
+    """Return the values of each bound and pruning capacity that can be lowered, without the declared value."""
+    ranges = {}
+    for name, size in size_parameters(model).items():
+        if size.is_bound:
+            # Zero usually disables a part of the protocol, unless that part is optional, such as one restart.
+            ranges[name] = range(max(size.minimum or 0, 1 if size.value > 1 else 0), size.value)
+    for name, kind in model._meta.variables.items():
+        if isinstance(kind, PruningNetworkType) and option_error(model, name, "capacity") is None:
+            ranges[f"{name}.capacity"] = range(1, kind.capacity)
+    return {name: values for name, values in ranges.items() if values}
+
+
 def _obstacle(build: ModelBuild, selected: Sequence[Property]) -> str | None:
     model = build.model
     if (fallback := build.fallback(selected)) is not None:
@@ -59,9 +73,8 @@ def _cover_refusal(build: ModelBuild, selected: Sequence[Property]) -> str | Non
 
 
 def _lower_bounds(model: Model) -> LowerBounds | None:
-    """Lower each bound by one, but not to zero, which usually disables a part of the protocol."""
-    bounds = {name: size for name, size in size_parameters(model).items() if size.is_bound}
-    lower = {name: size.value - 1 for name, size in bounds.items() if size.value > max(1, size.minimum or 0)}
+    """Lower each bound and pruning capacity by one, but not to zero, which usually disables a part of the protocol."""
+    lower = {name: values[-1] for name, values in lower_values(model).items() if values[-1] > 0}
     try:
         type(model)(**{**model._meta.parameter_values, **lower})
     except QuorateError:

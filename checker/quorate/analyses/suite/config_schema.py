@@ -121,7 +121,7 @@ def _choice_parser(choices: Sequence[str]) -> ValueParser:
 def _parse_parameters(value: Any, _: str) -> Mapping[str, str] | None:
     if not isinstance(value, dict):
         return None
-    settings = {}
+    settings: dict[str, Any] = {}
     for name, setting in value.items():
         if isinstance(setting, dict) and setting:
             # TOML reads `net.late = 1` as a nested table.

@@ -29,7 +29,7 @@ class LimitLateMessages:
 
 @dataclass(frozen=True)
 class LowerBounds:
-    """The names of `Bound` parameters, each with a lower value."""
+    """The names of `Bound` parameters and pruning capacities, each with a lower value."""
 
     values: tuple[tuple[str, int], ...]
 

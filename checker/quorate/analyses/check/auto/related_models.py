@@ -52,10 +52,7 @@ def with_networks(build: ModelBuild, attributes: Mapping[str, Mapping[str, objec
     for name, declaration in declarations.items():
         vars(declaration).update(attributes[name])
     derived = derive_model(type(build.model), declarations)
-    # The copies already have the options of these networks.
-    given = build.model._meta.parameters_in_use.items()
-    values = {name: value for name, value in given if name.partition(".")[0] not in attributes}
-    return ModelBuild(derived(**values), build.cache_dir)
+    return ModelBuild(derived(**build.model._meta.parameters_in_use), build.cache_dir)
 
 
 class ReplayedRun(NamedTuple):

@@ -12,13 +12,12 @@ from dataclasses import replace
 from typing import Any, TypeAlias
 
 from quorate.analyses.check.auto.related_models import (
-    consuming_networks,
     replay_as_declared,
     replay_lasso_as_declared,
 )
 from quorate.analyses.check.auto.side_engine import SideEngine
 from quorate.analyses.check.auto.work import GRAPH_FACTOR, PER_COVERING_UNIT, SECOND, SearchMeter
-from quorate.analyses.check.size_advice import late_limits
+from quorate.analyses.check.size_advice import late_limits, lower_values
 from quorate.analyses.cover.refusals import covering_applies
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.compiler.build import ModelBuild
@@ -30,11 +29,7 @@ from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Violated
 from quorate.language.fair_loss import implicitly_lossy_networks
 from quorate.language.inspection.active_assumptions import satisfies_assumptions
-from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.loading.property_selection import non_temporal_properties
-from quorate.language.model import Model
-from quorate.language.network_options import option_error
-from quorate.language.networks import PruningNetworkType
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_steps import step_label
 from quorate.search.exploration import Exploration, SearchRun
@@ -55,19 +50,6 @@ def _is_within(size: Size, other: Size) -> bool:
     return all(size.get(name, math.inf) <= value for name, value in other.items())
 
 
-def _ranges(model: Model) -> dict[str, range]:
-    """Return the values of each bound and pruning capacity that can be lowered, without the declared value."""
-    ranges = {}
-    for name, size in size_parameters(model).items():
-        if size.is_bound:
-            # Zero usually disables a part of the protocol, unless that part is optional, such as one restart.
-            ranges[name] = range(max(size.minimum or 0, 1 if size.value > 1 else 0), size.value)
-    for name, kind in consuming_networks(model).items():
-        if isinstance(kind, PruningNetworkType) and option_error(model, name, "capacity") is None:
-            ranges[f"{name}.capacity"] = range(1, kind.capacity)
-    return {name: values for name, values in ranges.items() if values}
-
-
 class SmallerSizesEngine(SideEngine):
     method = "a search of a smaller size"
     work = 0.1 * SECOND
@@ -75,7 +57,7 @@ class SmallerSizesEngine(SideEngine):
     def __init__(self, exact: Exploration, answers: dict[str, PropertyResult]) -> None:
         super().__init__(exact, answers)
         self._properties = {prop.name for prop in exact.selected if prop.kind not in KINDS_WITHOUT_LASSOS}
-        self._ranges = _ranges(exact.model)
+        self._ranges = lower_values(exact.model)
         self._late_sizes: list[Size] = [{f"{limit.network}.late": limit.late} for limit in late_limits(exact.model)]
         self._starts = [*self._late_sizes, {name: values[0] for name, values in self._ranges.items()}]
         """The sizes that are yet to get the current budget."""
