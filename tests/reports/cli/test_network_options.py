@@ -8,6 +8,7 @@ import pytest
 
 from quorate import check
 from quorate.data.errors import Exit, ParameterError
+from quorate.data.reasons.size_advice import LimitLateMessages, LowerBounds
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import find_model
 
@@ -97,6 +98,13 @@ def test_a_bad_option_is_explained(quorate, write, keywords, option, message):
     outcome = quorate("check", write(keywords), "-p", option)
     assert outcome.code == ParameterError.exit_code
     assert message in " ".join(outcome.err.split())
+
+
+@pytest.mark.slow
+def test_an_unfinished_search_advises_late_before_lower_bounds(write):
+    model = find_model(write(FIFO + ', when_full="prune"'))
+    advice = check(model, max_states=2, z3_time=None).advice
+    assert advice.edits == (LimitLateMessages("net", 1), LowerBounds((("net.capacity", 3),)))
 
 
 def test_injected_duplicates_refuse_another_capacity(write):
