@@ -10,11 +10,13 @@ from sample_sizes import scaled_range
 from quorate import check
 from quorate.analyses.check.auto import policy, smaller_sizes
 from quorate.analyses.check.auto.work import SearchMeter
+from quorate.analyses.cover.space import CoveredSpace
 from quorate.data.errors import Exit
 from quorate.data.reasons.size_advice import PruneWhenFull
 from quorate.data.verdict import Inconclusive, Violated
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import find_model
+from quorate.search.bfs import BreadthFirstSearch
 
 pytestmark = pytest.mark.slow
 
@@ -85,6 +87,12 @@ GROWS = """
     def grows(self, after):
         return all(after.got[n] >= self.got[n] for n in self.N)
 """
+NEEDS_A_MESSAGE = """
+    @action(n=N)
+    def skip(self, n):
+        require(len(self.net) > 0)
+        self.got[n] = 1
+"""
 
 
 def counter(network=FIFO, update="m.number", invariant=NOTHING_INVENTED, more=""):
@@ -138,6 +146,7 @@ def test_pruning_is_advised_once_only_an_overflow_is_left(only, load):
     [
         ({"network": BAG, "update": "min(self.got[m.dst] + 1, self.top)"}, "is duplicated"),
         ({"more": GROWS}, "overtakes an earlier message"),
+        ({"more": NEEDS_A_MESSAGE}, "blocks skip"),
     ],
 )
 def test_a_counterexample_of_the_default_network_must_replay(only, load, changes, cause):
@@ -167,14 +176,167 @@ def test_a_run_replays_from_any_of_many_initial_states_up_to_its_first_violation
 
 
 @pytest.mark.parametrize("last", ["self.got[n] = len(self.net) - 1", "self.net.discard(m)"])
-def test_an_init_that_depends_on_the_form_of_the_network_keeps_it(only, load, last):
+def test_an_init_that_depends_on_the_form_of_the_network_hides_no_run(only, load, last):
     only(DEFAULT_NETWORK)
     body = "m = self.Put(src=n, dst=n, number=0)", "self.net.send(m)", "self.net.send(m)", last
     start = "    @init(n=N)\n    def start(self, n):\n" + "".join(f"        {line}\n" for line in body)
     update = "self.got[m.dst] + (m.number == 0 and self.got[m.dst] < 3)"
     invariant = "not any(self.got.values())" if "discard" in last else "True"
     result = check(load(counter(BAG, update, invariant, start)), strategy="auto", **QUICK)
-    assert (result.exit_code, methods(result)) == (Exit.SAFETY if "discard" in last else Exit.VACUOUS, [None])
+    expected = (Exit.SAFETY, [DEFAULT_NETWORK]) if "discard" in last else (Exit.VACUOUS, [None])
+    assert (result.exit_code, methods(result)) == expected
+
+
+def method(header, *lines):
+    decorator, _, signature = header.rpartition("; ")
+    return f"\n    {decorator}\n    def {signature}:\n" + "".join(f"        {line}\n" for line in lines)
+
+
+def extra_action(*lines):
+    return method("@action(a=N, b=N); extra(self, a, b)", *lines)
+
+
+PUT = "self.Put(src=a, dst=b, number=1)"
+IS_IDLE = method("is_idle(self, limit=0)", "return len(self.net) <= limit")
+CALM = method("@constraint; calm(self)", "return len(self.net) < 2 and self.sent[self.N[0]] < 3")
+RELAXED = {
+    "clear": (FIFO, extra_action("self.net.clear(src=a, dst=b)")),
+    "discard": (BAG, extra_action(f"self.net.discard({PUT})")),
+    "clear in a helper": (
+        FIFO,
+        extra_action("self.cut(a)") + method("cut(self, a, both=True)", "if both:", "    self.net.clear(dst=a)"),
+    ),
+    "a kept conjunct": (FIFO, extra_action("require(not self.net and self.sent[a] == 3)", "self.got[b] = 3")),
+    "a negation": (FIFO, extra_action("require(not any(m.src == a for m in self.net.of(self.Put)))")),
+    "a disjunction": (BAG, extra_action(f"within(a == b or {PUT} in self.net)")),
+    "a helper": (BAG, extra_action("require(self.is_idle())") + IS_IDLE),
+    "a constraint": (FIFO, CALM),
+    "an init": (BAG, method("@init(a=N, b=N); start(self, a, b)", "require(a == b and not self.net)")),
+    "enabled of another action": (FIFO, extra_action("require(not self.enabled(self.put, a, b))", "self.net.clear()")),
+    "a history variable": (
+        FIFO,
+        "    cut = History(Bool(init=False))\n" + extra_action("self.net.clear()", "self.cut = True"),
+    ),
+    "late and duplicates": (FIFO + ", late=1, duplicates=True", extra_action("require(not self.net)")),
+}
+
+
+@pytest.mark.parametrize(("network", "more"), RELAXED.values(), ids=RELAXED)
+def test_removals_and_guards_that_read_the_network_are_omitted(only, load, network, more):
+    only(DEFAULT_NETWORK)
+    result = check(load(counter(network, more=more)), strategy="auto", **QUICK)
+    assert (result.exit_code, methods(result)) == (Exit.HOLDS, [DEFAULT_NETWORK])
+
+
+BREAK = "self.got[a] = 3"
+WAIT = method("@action; wait(self)", "require(len(self.net) == 0)")
+FAILING = {
+    "an error in a conjunct": extra_action("require(1 // (2 - len(self.net)) >= 0)"),
+    "an error in a constraint": method("@constraint; calm(self)", "return 1 // (2 - len(self.net)) >= 0"),
+    "an error in an argument": extra_action("self.net.discard(self.Put(src=a, dst=b, number=self.sent[a] + 1))"),
+    "an assert in a helper": extra_action("require(self.probe())")
+    + method("probe(self)", "assert len(self.net) < 2", "return True"),
+    "an effect in a helper": extra_action("require(self.probe(a))")
+    + method("probe(self, a)", BREAK, "return len(self.net) == 0"),
+    "an effect beside a read": extra_action("require(self.probe(a) > len(self.net))")
+    + method("probe(self, a)", BREAK, "return 1"),
+    "an effect in an argument": extra_action("self.net.discard(self.probe(a, b))")
+    + method("probe(self, a, b)", BREAK, f"return {PUT}"),
+    "an effect on a local": extra_action("seen = []", "require(self.probe(seen))", "self.got[a] = 3 * len(seen)")
+    + method("probe(self, seen)", "seen.append(1)", "return len(self.net) == 0"),
+    "an assignment": extra_action("n = 0", "require((n := len(self.net)) == 1)", "self.got[a] = 3 * n"),
+    "a local": extra_action("n = len(self.net)", "require(n == 1)", "self.got[a] = 3 * n"),
+    "a negated conjunction": extra_action("require(not (len(self.net) == 0 and self.sent[a] < 9))", BREAK),
+    "a disjunction": extra_action("require(self.sent[a] > 9 or len(self.net) == 1)", BREAK),
+    "enabled in a value": WAIT + extra_action("self.got[a] = 0 if self.enabled(self.wait) else 3"),
+    "enabled in a guard": WAIT + extra_action("require(not self.enabled(self.wait))", BREAK),
+    "enabled in an invariant": WAIT + method("@invariant; waits(self)", "return self.enabled(self.wait)"),
+    "a constraint as a helper": method("@constraint; calm(self)", "return len(self.net) < 2")
+    + extra_action(f"self.net.send({PUT})", f"self.net.send({PUT})", "assert self.calm()", "require(False)"),
+    "a constraint that calls another": method("@constraint; calm(self)", "return len(self.net) < 9")
+    + method("@constraint; other(self)", "return self.sent[self.N[0]] < 9 and len(self.net) < 9 and self.calm()")
+    + extra_action(BREAK),
+}
+
+
+@pytest.mark.parametrize("more", FAILING.values(), ids=FAILING)
+def test_omitting_a_guard_hides_no_failure(only, load, more):
+    only(DEFAULT_NETWORK)
+    model = load(counter(BAG, more=more))
+    exact = check(model, strategy="exact", **QUICK)
+    assert exact.trace is not None
+    assert check(model, strategy="auto", **QUICK).exit_code == exact.exit_code
+
+
+@pytest.mark.parametrize("guarded", ["require(1 // self.sent[a] >= 0)", "self.got[a] = self.sent[a] - 1"])
+def test_an_error_that_an_omitted_guard_prevents_is_not_reported(only, load, guarded):
+    only(DEFAULT_NETWORK)
+    more = extra_action("require(any(m.src == a for m in self.net.of(self.Put)))", guarded)
+    result = check(load(counter(more=more)), strategy="auto", **QUICK)
+    assert (result.exit_code, methods(result)) == (Exit.HOLDS, [None])
+
+
+def random_relaxed_source(draw):
+    is_fifo = draw.random() < 0.5
+    removal = "self.net.clear(src=a, dst=b)" if is_fifo else f"self.net.discard({PUT})"
+    reads = ["len(self.net) == 1", "not self.net", f"{PUT} in self.net", "self.is_idle(1)", "self.enabled(self.wait)"]
+    reads += ["any(m.src == a for m in self.net.of(self.Put))", "1 // (3 - len(self.net)) == 0"]
+    others = ["self.sent[a] > 1", "a != b", "self.got[b] < self.sent[a]", "self.sent[a] == 3"]
+
+    def condition(depth):
+        if not depth:
+            return draw.choice(draw.choice([reads, others]))
+        shape = draw.choice(["{} and {}", "{} and {}", "({} or {})", "not ({} and {})", "not ({})"])
+        return shape.format(condition(depth - 1), condition(draw.randrange(depth)))
+
+    guard = f"{draw.choice(['require', 'within'])}({condition(draw.randint(1, 2))})"
+    effects = ["self.got[b] = self.sent[a]", "self.got[b] = 0", "self.got[b] = 2", "self.got[b] = self.sent[a] - 1"]
+    effects += [f"self.net.send({PUT})", f"self.got[b] = 2 if {condition(0)} else 0"]
+    lines = [guard, *draw.sample([removal, draw.choice(effects)], draw.randint(1, 2))]
+    more = extra_action(*lines) + IS_IDLE + WAIT
+    more += "".join(part for part in (CALM, GROWS, GOAL.format("min(self.got.values()) == 2")) if draw.random() < 0.2)
+    network = (FIFO if is_fifo else BAG) + draw.choice(["", "", ", loss=True", ", late=1"])
+    return counter(network, draw.choice(["m.number", "max(self.got[m.dst], m.number)"]), more=more)
+
+
+@pytest.mark.parametrize("seed", scaled_range(0, 60))
+def test_no_verdict_on_a_relaxed_model_contradicts_the_exact_search(seed, only, load):
+    only(DEFAULT_NETWORK)
+    assert_agrees_with_exact_search(load(random_relaxed_source(random.Random(seed))))
+
+
+@pytest.fixture
+def exact_search_runs_out_of_memory(monkeypatch):
+    check_limits = BreadthFirstSearch._check_limits
+
+    def stop_the_leader(search):
+        check_limits(search)
+        if search.on_block is not None and search.stats.depth > 4:
+            raise MemoryError
+
+    monkeypatch.setattr(BreadthFirstSearch, "_check_limits", stop_the_leader)
+
+
+@pytest.mark.usefixtures("exact_search_runs_out_of_memory")
+def test_a_goal_stays_reached_after_the_exact_search_runs_out_of_memory(load):
+    # The shortest witness on the default network receives the second message first.
+    result = check(load(counter(more=GOAL.format("max(self.got.values()) == 2"))), strategy="auto", **QUICK)
+    assert (result.exit_code, methods(result)) == (Exit.HOLDS, [DEFAULT_NETWORK, None])
+
+
+@pytest.mark.usefixtures("exact_search_runs_out_of_memory")
+def test_covering_starts_again_once_it_has_all_the_memory(only, load, monkeypatch):
+    only(DEFAULT_NETWORK)
+    advance = CoveredSpace.advance
+
+    def advance_if_alone(space):
+        if space.reserved_bytes:
+            raise MemoryError
+        return advance(space)
+
+    monkeypatch.setattr(CoveredSpace, "advance", advance_if_alone)
+    result = check(load(counter()), strategy="auto", z3_time=None, threads=2)
+    assert (result.exit_code, methods(result)) == (Exit.HOLDS, [DEFAULT_NETWORK])
 
 
 def test_a_lossy_queue_replays_a_run_that_skips_a_message(only, load):
@@ -253,7 +415,10 @@ def test_no_verdict_contradicts_the_exact_search(seed, only, tmp_path):
     path = tmp_path / "random_model.py"
     path.write_text(random_source(draw))
     faults = draw.choice([None, None, FaultBudgets(crash=1), FaultBudgets(partition=1)])
-    model = load_with_faults(str(path), faults)()
+    assert_agrees_with_exact_search(load_with_faults(str(path), faults)())
+
+
+def assert_agrees_with_exact_search(model):
     auto = check(model, strategy="auto", **QUICK)
     exact = check(model, strategy="exact", **QUICK)
     # Of several failures, another may come first.

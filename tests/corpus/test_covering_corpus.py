@@ -33,6 +33,10 @@ TOO_LARGE = [
     "etcd-raft:OverlooksJointChanges",
     "etcd-raft:TransfersToOldVoters",
     "full/abd.py-True",
+    "full/c5_heartbeat.py-False",
+    "full/c5_heartbeat.py-True",
+    "full/ccf_rollback.py-False",
+    "full/ccf_rollback.py-True",
     "full/heartbeat_conflict.py-True",
     "full/missed_prepare.py-False",
     "full/missed_prepare.py-True",
@@ -186,6 +190,16 @@ def test_a_shipped_model_gets_the_exact_verdict(model, request):
 def test_a_corpus_model_gets_the_exact_verdict(name, fixed):
     spec = f"{name}:Crash" if name == "full/raft_faults.py" else name
     assert_same_safety_verdict(find_model(f"{CORPUS}/{spec}")(fixed=fixed), f"{name}-{fixed}")
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("name", ["c5_heartbeat", "ccf_rollback"])
+def test_auto_verifies_a_fix_over_tcp_on_the_default_network(name):
+    model = find_model(f"{CORPUS}/full/{name}.py")(fixed=True)
+    names = [prop.name for prop in model._meta.model_properties() if not prop.is_temporal]
+    result = check(model, properties=names, strategy="auto", z3_time=None, threads=1, max_memory=MAX_MEMORY)
+    assert result.exit_code == Exit.HOLDS
+    assert result.properties[names[0]].method == "covering on the default network"
 
 
 @pytest.mark.parametrize(

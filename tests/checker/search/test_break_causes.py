@@ -172,7 +172,7 @@ def check_partly_symmetric(quorate, tmp_path, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "most"), [((), 6), (("-v",), 6), (("-v",), 5)])
 def test_the_report_names_the_type_that_lost_its_symmetry(check_partly_symmetric, options, most):
-    text = " ".join(check_partly_symmetric(*options, most=most).split())
+    text = " ".join(check_partly_symmetric("--strategy", "exact", *options, most=most).split())
     assert "up to permutations of Acceptor" in text
     assert text.count("No symmetry reduction for Value: accept") == 1
     assert "(m.py:10)" in text

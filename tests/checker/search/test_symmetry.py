@@ -153,6 +153,15 @@ def test_cached_z3_result_does_not_change_whether_reduction_is_used(monkeypatch)
 
 
 @pytest.mark.slow
+def test_auto_asks_for_a_rewrite_only_once_more_time_would_not_help_z3(monkeypatch):
+    monkeypatch.setattr(reduction, "MIN_STATES_FOR_SMT", 1_000)
+    assert check(First, properties=[], strategy="auto").symmetry.breaks
+    monkeypatch.setattr(reduction, "EARLY_SMT_STEPS", 10)
+    assert check(Votes, properties=[], strategy="exact").symmetry.breaks
+    assert not check(Votes, properties=[], strategy="auto").symmetry.breaks
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "nodes"), [(Votes, ("N",)), (First, ())])
 def test_the_early_attempt_needs_no_time_and_is_cached(model, nodes, monkeypatch, tmp_path):
     monkeypatch.setattr(reduction, "MIN_STATES_FOR_SMT", 1_000)

@@ -30,27 +30,32 @@ def recheck_asymmetries(
 
 def drop_provable_asymmetries(
     system: ir.System, cache_dir: Path | None, suspects: Asymmetries, steps: int, interrupted: Callable[[], bool]
-) -> Asymmetries:
-    """Return each node type's suspects from the first that z3 does not prove symmetric, within `steps` of work in all.
+) -> tuple[Asymmetries, bool]:
+    """Return each node type's suspects from the first that z3 does not prove symmetric, within `steps` of work in all,
+    and whether z3 ran out of steps.
 
     The attempt is cached as a whole. Reusing single answers would save work, and so change the outcome.
     """
     question = [(node, list(parts)) for node, parts in suspects.items()]
-    entry = solver_cache_entry(cache_dir, "symmetry", steps, question, system.variables, system.sites)
-    counts: list[int] | None = entry.read_json()
-    if counts is None:
+    entry = solver_cache_entry(cache_dir, "early symmetry", steps, question, system.variables, system.sites)
+    if (stored := entry.read_json()) is not None:
+        counts, is_cut_short = stored
+    else:
         from quorate.search.symmetry.smt_check import prove_symmetric
 
         work = WorkLimit(steps, interrupted)
         counts = [0] * len(question)
+        is_cut_short = True
         with suppress(WorkLimitExceeded):
             for number, (node, parts) in enumerate(question):
                 for part in parts:
                     if not prove_symmetric(_restricted_to(system, part), part, node, QUERY_SECONDS, work):
                         break
                     counts[number] += 1
-        entry.write_json(counts)
-    return {node: dict(list(suspects[node].items())[count:]) for node, count in zip(suspects, counts, strict=True)}
+            is_cut_short = False
+        entry.write_json([counts, is_cut_short])
+    remaining = {node: dict(list(suspects[node].items())[count:]) for node, count in zip(suspects, counts, strict=True)}
+    return remaining, is_cut_short
 
 
 def _is_symmetric(

@@ -31,6 +31,7 @@ class EarlyAdvice:
     options: CheckOptions
     errors: TextPage
     is_given: bool = False
+    has_named_breaks: bool = False
     latest: SizeAdvice = field(default_factory=SizeAdvice)
     news: SizeAdvice = field(default_factory=SizeAdvice)
     """What has been written of the `latest` advice from the other engines of `auto`."""
@@ -43,6 +44,11 @@ class EarlyAdvice:
             status.clear()
             with OptionalStep("no advice", lambda error: None):
                 self._write(build, progress)
+        if self.is_given and progress.symmetry_breaks and not self.has_named_breaks:
+            status.clear()
+            self.errors.line(("note: ", WARN), "the search continues.")
+            self._write_breaks(progress)
+            self.errors.flush()
         self.latest = progress.advice or self.latest
         if self.latest != self.news and progress.seconds >= self.next_news:
             self.next_news = 2 * progress.seconds
@@ -63,6 +69,12 @@ class EarlyAdvice:
         write_size_advice(self.errors, with_commands(new, build.model, self.options))
         self.errors.flush()
 
+    def _write_breaks(self, progress: Progress) -> None:
+        self.has_named_breaks = bool(progress.symmetry_breaks)
+        for asymmetry in progress.symmetry_breaks:
+            text = f"No symmetry reduction for {asymmetry.node}: {advise_on_asymmetry(asymmetry)}"
+            self.errors.line(printable(text), indent=2, hang=2)
+
     def _write(self, build: ModelBuild, progress: Progress) -> None:
         from quorate.analyses.check.size_advice import advise_on_size
 
@@ -72,9 +84,7 @@ class EarlyAdvice:
         if not (advice or progress.symmetry_breaks):
             return
         self.errors.line(("note: ", WARN), "this search is large, and continues.")
-        for asymmetry in progress.symmetry_breaks:
-            text = f"No symmetry reduction for {asymmetry.node}: {advise_on_asymmetry(asymmetry)}"
-            self.errors.line(printable(text), indent=2, hang=2)
+        self._write_breaks(progress)
         if advice is not None:
             # `auto` tries lower bounds by itself.
             is_auto = chosen_strategy(options) == "auto"

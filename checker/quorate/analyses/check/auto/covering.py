@@ -73,6 +73,8 @@ class CoveringEngine(SideEngine):
         run = CoverRun(*self._subject(), replace(exact.options, on_progress=None))
         if run.initial.stopped is not None:
             raise StopAtLimit(run.initial.stopped.why)
+        if (finder := run.search.symmetry_finder) is not None:
+            finder.reports_suspects = False
         run.start_time = exact.start_time
         run.compile_end = exact.compile_end
         return run

@@ -2,12 +2,14 @@
 
 If messages are only sent and received, each run of the declared model is also a run of that one, apart from losses,
 which change no other variable. So invariants, step invariants and the absence of errors carry over, for any capacity.
-An overflow of the declared network is the one error that it cannot show.
+An overflow of the declared network is the one error that it cannot show. A model that also removes messages, or has
+guards that read the network, is first relaxed: see `relaxation.py`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
+from contextlib import suppress
 from dataclasses import replace
 
 from quorate.analyses.check.auto.covering import CoveringEngine
@@ -17,6 +19,7 @@ from quorate.analyses.check.auto.related_models import (
     replay_as_declared,
     with_networks,
 )
+from quorate.analyses.check.auto.relaxation import WITHOUT_BOUNDS, relaxed_build
 from quorate.analyses.check.auto.work import SECOND
 from quorate.analyses.cover.refusals import covering_applies
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
@@ -42,15 +45,7 @@ from quorate.search.cover.plan import plan_covering
 from quorate.search.exploration import Exploration
 from quorate.search.verdicts import CheckResultBuilder
 
-AS_DEFAULT = {
-    "form": "set",
-    "order": "any",
-    "loss": False,
-    "capacity": None,
-    "late": None,
-    "_asks_for_duplicates": False,
-    "_prunes_when_full": False,
-}
+AS_DEFAULT = {"form": "set", "order": "any", "loss": False, "capacity": None, **WITHOUT_BOUNDS}
 WAITING_WORK = 0.05 * SECOND
 """The work between two looks at the goals that the exact search has reached."""
 
@@ -61,15 +56,32 @@ def default_network_build(exact: Exploration) -> ModelBuild | None:
     # The check for a cycle of locks is compiled as an invariant, but only the exact search reports it.
     if not names or exact.is_interpreted or exact.compiled != exact.selected:
         return None
-    try:
-        build = exact.build.cached(_as_default, tuple(names))
-        selected = _safety_of(build, exact)
-        if not any(prop.is_any_invariant for prop in selected) or not covering_applies(build, selected):
-            return None
-        system = build.system(selected)
-        starts = compile_inits(build.model)
-    except QuorateError:
+    if not any(prop.is_any_invariant for prop in exact.selected):
         return None
+    return exact.build.cached(_as_default, tuple(names), _safety_names(exact))
+
+
+def _safety_names(exact: Exploration) -> tuple[str, ...]:
+    return tuple(prop.name for prop in non_temporal_properties(exact.selected))
+
+
+def _as_default(build: ModelBuild, names: tuple[str, ...], selected: tuple[str, ...]) -> ModelBuild | None:
+    with suppress(QuorateError):
+        if (plain := _if_monotone(build, names, selected)) is not None:
+            return plain
+    with suppress(QuorateError):
+        if (relaxed := relaxed_build(build, names, selected)) is not None:
+            return _if_monotone(relaxed, names, selected)
+    return None
+
+
+def _if_monotone(declared: ModelBuild, names: tuple[str, ...], selected: tuple[str, ...]) -> ModelBuild | None:
+    build = with_networks(declared, dict.fromkeys(names, AS_DEFAULT))
+    properties = _properties_of(build, selected)
+    if not covering_applies(build, properties):
+        return None
+    system = build.system(properties)
+    starts = compile_inits(build.model)
     is_monotone = all(_only_sends(code, names) and not reads_networks(code, names) for code in (system, starts))
     return build if is_monotone and plan_covering(build.model, system).reduces_whole(names) else None
 
@@ -80,13 +92,9 @@ def _only_sends(system: ir.System, networks: Collection[str]) -> bool:
     return all(isinstance(node, ir.Update) and node.operator == "add" for node in own)
 
 
-def _as_default(build: ModelBuild, names: tuple[str, ...]) -> ModelBuild:
-    return with_networks(build, dict.fromkeys(names, AS_DEFAULT))
-
-
-def _safety_of(build: ModelBuild, exact: Exploration) -> tuple[Property, ...]:
+def _properties_of(build: ModelBuild, names: Iterable[str]) -> tuple[Property, ...]:
     own = {prop.name: prop for prop in build.model._meta.model_properties()}
-    return tuple(own[prop.name] for prop in non_temporal_properties(exact.selected))
+    return tuple(own[name] for name in names)
 
 
 class DefaultNetworkEngine(CoveringEngine):
@@ -98,7 +106,7 @@ class DefaultNetworkEngine(CoveringEngine):
     def _subject(self) -> tuple[ModelBuild, tuple[Property, ...]]:
         build = default_network_build(self.exact)
         assert build is not None
-        return build, _safety_of(build, self.exact)
+        return build, _properties_of(build, _safety_names(self.exact))
 
     def _advance(self) -> CoverRun | None:
         if self._holds:
@@ -180,12 +188,15 @@ def _why_impossible(model: Model, trace: Trace, position: int, state: State) -> 
     assert step.action is not None
     action = next((action for action in model._meta.actions if action.name == step.action), None)
     if action is None or action.message is None:
-        return f"because a bound of the network prunes {step_label(model, step.action)}"
+        return f"because a guard or bound on the network blocks {step_label(model, step.action)}"
     name = action.arg_names[0]
     message = step.arguments[name]
     shown = repr(action.message.from_data(message))
     if any(value_to_data(choice[name]) == message for choice, _ in model._interpreter.choices(action, state)):
-        return f"because a bound of the network prunes the delivery of {shown}"
+        return f"because a guard or bound on the network blocks the delivery of {shown}"
     networks = consuming_networks(model)
     waiting = (value_to_data(item) for net, kind in networks.items() for item in NetworkValue(kind, state[net]))
-    return f"because {shown} {'overtakes an earlier message' if message in waiting else 'is duplicated'}"
+    if message in waiting:
+        return f"because {shown} overtakes an earlier message"
+    was_received = any(earlier.received == step.received for earlier in trace.steps[:position])
+    return f"because {shown} {'is duplicated' if was_received else 'is no longer in transit'}"

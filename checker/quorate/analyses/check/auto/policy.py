@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Sequence
-from contextlib import ExitStack, suppress
+from collections.abc import Callable
+from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
@@ -56,7 +56,7 @@ class Portfolio:
         self.conclude = conclude
         self.meter = SearchMeter(exact.search)
         self.stack = ExitStack()
-        self.engines: Sequence[SideEngine] | None = None
+        self.engines: list[SideEngine] | None = None
         self.answers: dict[str, PropertyResult] = {}
         self.winner: tuple[SideEngine, SearchRun[Any]] | None = None
         self.reported = SizeAdvice()
@@ -67,10 +67,14 @@ class Portfolio:
 
     def run(self) -> CheckResult:
         self.exact.search.on_block = self._between_blocks
+        if (finder := self.exact.search.symmetry_finder) is not None:
+            finder.reports_suspects = False
         with self.stack:
             with suppress(_CoveringWonError):
                 result = self.conclude(self.exact)
                 if result.is_stopped_by("memory"):
+                    # A side engine needs these witnesses to pass, and may find none that replays.
+                    self.answers.update((item.name, item) for item in result.properties if item.witness is not None)
                     stopped = run_until_stopped(self._continue_without_exact_search)
                     verdict = result.verdict if stopped is None else worst_verdict((stopped, result.verdict))
                     seconds = replace(result.seconds, total=time.perf_counter() - self.exact.start_time)
@@ -113,10 +117,20 @@ class Portfolio:
     def _continue_without_exact_search(self) -> None:
         self.is_alone = True
         shared = self.meter.total
+        self._restart_crowded_out_engines()
         while any(engine.is_exhaustive for engine in self._running()):
             shared += SECOND
             self._catch_up(shared, math.inf)
+            self._restart_crowded_out_engines()
         self._catch_up(LAST_CHANCE, math.inf)
+
+    def _restart_crowded_out_engines(self) -> None:
+        for number, engine in enumerate(self.engines or ()):
+            if engine.is_exhaustive and engine.is_crowded_out:
+                restarted = self.stack.enter_context(closing(type(engine)(self.exact, self.answers)))
+                restarted.is_alone = True
+                assert self.engines is not None
+                self.engines[number] = restarted
 
     def _running(self) -> list[SideEngine]:
         if self.engines is None:

@@ -31,6 +31,8 @@ class SideEngine:
         self.is_reducing = False
         """True if it has searched deeper than the exact search, which is faster per state."""
         self.memory_bytes = 0
+        self.is_crowded_out = False
+        """True if it ran out of memory while the exact search held a part of it."""
 
     def take_turn(self, *, is_alone: bool) -> CoverRun | None:
         """Work for a moment. Return a search whose result ends the check, if there is one. `is_alone` is true once the
@@ -39,12 +41,16 @@ class SideEngine:
         if search.interrupted():
             raise KeyboardInterrupt
         search.limits.enforce(0, 0, time.perf_counter() - search.start_time)
+        # The first turn alone may have run ahead, beside the exact search.
+        shares_memory = not self.is_alone
         self.is_alone = is_alone
         try:
             return self._advance()
         except (StopAtLimit, MemoryError) as error:
-            if stop_verdict(error).cause not in ("memory", "states"):
+            cause = stop_verdict(error).cause
+            if cause not in ("memory", "states"):
                 raise
+            self.is_crowded_out = cause == "memory" and shares_memory
             self.close()
             return None
 

@@ -1,0 +1,193 @@
+"""A model without the code that removes messages, and without the conjuncts of guards that read its networks.
+
+The relaxed model omits each `clear` and `discard`, but evaluates their arguments. It also omits each conjunct of a
+`require`, a `within` or a constraint that may read a network. If such a conjunct has no effect, cannot raise an error,
+and serves only as that guard, each step and each error of the declared model remains. A later conjunct or statement
+may now raise further errors, which count only if they replay.
+
+The source is rewritten, because covering replays its paths in CPython. The conditions are checked on the IR of a
+*probe*, in which each omitted conjunct `c` is `all(c for _ in range(len(self.net)))`. The compiler cannot move an
+effect out of that loop, and any other use of the guard, such as `enabled`, is a read of the network.
+"""
+
+from __future__ import annotations
+
+import ast
+import copy
+from collections.abc import Collection, Iterator
+from types import FunctionType
+from typing import Any
+
+from quorate.analyses.check.auto.related_models import with_networks
+from quorate.compiler import ir
+from quorate.compiler.build import ModelBuild
+from quorate.compiler.compile import compile_inits
+from quorate.compiler.ir_walk import child_nodes, read_set
+from quorate.compiler.speculation_safety import may_fail
+from quorate.data.errors import Span
+from quorate.language.actions import ActionDeclaration, require, within
+from quorate.language.code_analysis.call_graph import CallGraph, function_tree, model_functions
+from quorate.language.model import derive_model
+from quorate.language.properties.base import Property
+from quorate.language.source.locations import node_span
+from quorate.language.source.parse_cache import referenced_names
+from quorate.language.source.scopes import nonlocal_value
+from quorate.language.transform.generated_functions import compile_function
+
+WITHOUT_BOUNDS = {"late": None, "_asks_for_duplicates": False, "_prunes_when_full": False}
+"""The attributes of a network for which the compiler generates no code that reads it."""
+
+
+def relaxed_build(build: ModelBuild, networks: tuple[str, ...], selected: Collection[str]) -> ModelBuild | None:
+    """Return the relaxed model, or None if nothing is omitted or a run may be lost. The caller must check that no
+    read of the `networks` remains. `selected` names properties. Raises LoadError if the probe does not compile."""
+    # Faults and scenarios wrap the actions as declared, and would not wrap an override.
+    if build.model._action_rewrites:
+        return None
+    probe = _Rewriter(build, networks, is_probe=True)
+    if not probe.overrides or not _keeps_every_run(probe, selected):
+        return None
+    return _Rewriter(build, networks, is_probe=False).derived_build()
+
+
+def _keeps_every_run(probe: _Rewriter, selected: Collection[str]) -> bool:
+    # Weakening a constraint would also change the code that calls it.
+    if any(probe.constraints & referenced_names(code.__code__) for code in model_functions(probe.build.model)):
+        return False
+    build = with_networks(probe.derived_build(), dict.fromkeys(probe.networks, WITHOUT_BOUNDS))
+    system = build.system([prop for prop in build.model._meta.model_properties() if prop.name in selected])
+    indices = {index for index, (name, _) in enumerate(system.variables) if name in probe.networks}
+    for constraint in system.constraints:
+        match constraint.condition:
+            case ir.Lazy(_, "and", conjuncts):
+                pass
+            case whole:
+                conjuncts = (whole,)
+        if any(read_set(part) & indices and may_fail(part) for part in conjuncts):
+            return False
+    return all(_reads_only_in(probe.guards, indices, code) for code in (system, compile_inits(build.model)))
+
+
+def _reads_only_in(guards: Collection[Span], networks: Collection[int], system: ir.System) -> bool:
+    """Return True if actions and properties read the networks only to receive, and in `guards` that cannot fail."""
+    pending: list[Any] = [system.properties]
+    for action in system.actions:
+        pending += action.body, action.choices[action.receives is not None :]
+    while pending:
+        node = pending.pop()
+        if isinstance(node, ir.Guard) and system.sites[node.site].span in guards:
+            if may_fail(node):
+                return False
+        elif isinstance(node, ir.Variable) and node.index in networks:
+            return False
+        else:
+            pending += child_nodes(node)
+    return True
+
+
+class _Rewriter(ast.NodeTransformer):
+    """The `overrides` of the methods that change in the relaxed model or in its probe."""
+
+    def __init__(self, build: ModelBuild, networks: tuple[str, ...], *, is_probe: bool) -> None:
+        self.build = build
+        self.networks = networks
+        self.is_probe = is_probe
+        self.overrides: dict[str, FunctionType] = {}
+        self.guards: set[Span] = set()
+        """The locations of the probe's conditions for the omitted conjuncts."""
+        self.constraints: set[str] = set()
+        """The names of the constraints that change."""
+        model = type(build.model)
+        self._calls = CallGraph(model, is_conservative=True)
+        for name, member in model._declarations((FunctionType, ActionDeclaration, Property)).items():
+            match member:
+                case Property(kind="constraint", predicate=FunctionType() as method):
+                    self._rewrite(name, method, is_constraint=True)
+                case ActionDeclaration(body=FunctionType() as method) | (FunctionType() as method):
+                    self._rewrite(name, method, is_constraint=False)
+
+    def derived_build(self) -> ModelBuild:
+        model = self.build.model
+        derived = derive_model(type(model), self.overrides)
+        return ModelBuild(derived(**model._meta.parameters_in_use), self.build.cache_dir)
+
+    def _rewrite(self, name: str, method: FunctionType, *, is_constraint: bool) -> None:
+        original = function_tree(method)
+        if original is None or not method.__code__.co_argcount:
+            return
+        self._method = method
+        self._receiver = method.__code__.co_varnames[0]
+        self._is_constraint = is_constraint
+        tree = copy.deepcopy(original)
+        self.generic_visit(tree)
+        if ast.dump(tree) != ast.dump(original):
+            override = self.overrides[name] = compile_function(tree, method, {})
+            override.__name__ = method.__name__
+            override.__defaults__ = method.__defaults__
+            if is_constraint:
+                self.constraints.add(name)
+
+    def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.AST:
+        return node
+
+    def visit_Return(self, node: ast.Return) -> ast.AST:
+        if not self._is_constraint or node.value is None or not self._may_read(node.value):
+            return node
+        parts = [self._stand_in(part, node) if self._may_read(part) else part for part in _conjuncts(node.value)]
+        node.value = ast.copy_location(ast.BoolOp(ast.And(), parts), node.value) if parts[1:] else parts[0]
+        return node
+
+    def visit_Expr(self, node: ast.Expr) -> ast.AST | list[ast.stmt]:
+        if any(isinstance(part, ast.NamedExpr) for part in ast.walk(node)):
+            return node
+        match node.value:
+            case ast.Call(args=[ast.Starred(), *_]):
+                pass
+            case ast.Call(ast.Attribute(ast.Attribute(ast.Name(owner), name), "clear" | "discard")) as call:
+                if owner == self._receiver and name in self.networks:
+                    arguments = [*call.args, *(keyword.value for keyword in call.keywords)]
+                    return [*map(_evaluation_of, arguments), ast.copy_location(ast.Pass(), node)]
+            case ast.Call(ast.Name(name) as guard, [condition], []):
+                callee = nonlocal_value(self._method, name)
+                if (callee is require or callee is within) and self._may_read(condition):
+                    return [self._guard(guard, part, node) for part in _conjuncts(condition)]
+        return node
+
+    def _guard(self, guard: ast.Name, conjunct: ast.expr, statement: ast.stmt) -> ast.stmt:
+        if self._may_read(conjunct):
+            # No written condition has the location of a whole statement.
+            self.guards.add(node_span(statement, self._method.__code__.co_filename))
+            conjunct = self._stand_in(conjunct, statement)
+        call = ast.copy_location(ast.Call(guard, [conjunct], []), statement)
+        return ast.copy_location(ast.Expr(call), statement)
+
+    def _stand_in(self, conjunct: ast.expr, statement: ast.stmt) -> ast.expr:
+        if not self.is_probe:
+            return ast.copy_location(ast.Constant(True), statement)
+        source = f"all(... for probed_ in range(len({self._receiver}.{self.networks[0]})))"
+        loop: Any = ast.parse(source, mode="eval").body
+        for node in ast.walk(loop):
+            ast.copy_location(node, statement)
+        loop.args[0].elt = conjunct
+        return loop  # type: ignore[no-any-return]
+
+    def _may_read(self, condition: ast.expr) -> bool:
+        """Return True if a condition or its helpers name a network, and it assigns no local."""
+        nodes = list(ast.walk(condition))
+        references = [node for node in nodes if isinstance(node, ast.Name | ast.Attribute)]
+        names = self._calls.names(callee for node in references for callee in self._calls.callees(node, self._method))
+        names |= {node.attr for node in references if isinstance(node, ast.Attribute)}
+        return not names.isdisjoint(self.networks) and not any(isinstance(node, ast.NamedExpr) for node in nodes)
+
+
+def _conjuncts(condition: ast.expr) -> Iterator[ast.expr]:
+    if isinstance(condition, ast.BoolOp) and isinstance(condition.op, ast.And):
+        for operand in condition.values:
+            yield from _conjuncts(operand)
+    else:
+        yield condition
+
+
+def _evaluation_of(argument: ast.expr) -> ast.stmt:
+    unused = ast.Name(f"unused_{argument.lineno}_{argument.col_offset}_", ast.Store())
+    return ast.copy_location(ast.Assign([unused], argument), argument)
