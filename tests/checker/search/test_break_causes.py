@@ -172,10 +172,20 @@ def check_partly_symmetric(quorate, tmp_path, monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "most"), [((), 6), (("-v",), 6), (("-v",), 5)])
 def test_the_report_names_the_type_that_lost_its_symmetry(check_partly_symmetric, options, most):
-    text = " ".join(check_partly_symmetric("--strategy", "exact", *options, most=most).split())
+    text = " ".join(check_partly_symmetric(*options, most=most).split())
     assert "up to permutations of Acceptor" in text
     assert text.count("No symmetry reduction for Value: accept") == 1
     assert "(m.py:10)" in text
+
+
+@pytest.mark.slow
+def test_a_break_that_is_found_after_the_early_advice_is_still_named_once(quorate, tmp_path, monkeypatch):
+    monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 20)
+    monkeypatch.setattr("quorate_reports.commands.check.early_advice.ADVICE_SECONDS", 0)
+    monkeypatch.setattr("quorate.search.engine.PROGRESS_SECONDS", 0)
+    path = tmp_path / "m.py"
+    path.write_text(PARTLY_SYMMETRIC.format(most=6))
+    assert quorate("check", path, "--no-z3").err.count("No symmetry reduction for Value") == 1
 
 
 @pytest.mark.slow_after_first

@@ -46,6 +46,8 @@ from quorate.search.exploration import Exploration
 from quorate.search.verdicts import CheckResultBuilder
 
 AS_DEFAULT = {"form": "set", "order": "any", "loss": False, "capacity": None, **WITHOUT_BOUNDS}
+WORK_BEFORE_BOOST = 5 * SECOND
+"""Until then the other engines keep their shares, because they find most bugs early."""
 WAITING_WORK = 0.05 * SECOND
 """The work between two looks at the goals that the exact search has reached."""
 
@@ -114,7 +116,7 @@ class DefaultNetworkEngine(CoveringEngine):
             return self._pass_if_goals_are_reached()
         winner = super()._advance()
         # However deep this search gets, only the exact one can find what needs the declared network.
-        self.is_reducing = False
+        self.is_reducing &= self.work > WORK_BEFORE_BOOST and not self._holds and self._can_pass()
         return winner
 
     def _use(self, run: CoverRun, space: CoveredSpace) -> CoverRun | None:
@@ -128,12 +130,16 @@ class DefaultNetworkEngine(CoveringEngine):
             for witness in (item.witness for item in declared if item.witness is not None):
                 self._answer(item for item in replay_as_declared(self.exact, witness).results if item.witness)
         self._holds = space.is_complete and not failures
-        exact = self.exact
-        has_other_subjects = exact.options.deadlock or any(prop.is_temporal for prop in exact.selected)
-        if not self._holds or has_other_subjects or self._overflowing_networks():
+        if not self._holds or not self._can_pass():
             self.close()
             return None
         return self._pass_if_goals_are_reached()
+
+    def _can_pass(self) -> bool:
+        """Return True if the check selects nothing that needs a complete exact search."""
+        exact = self.exact
+        has_other_subjects = exact.options.deadlock or any(prop.is_temporal for prop in exact.selected)
+        return not has_other_subjects and not self._overflowing_networks()
 
     def _replay_failure(self, trace: Trace) -> None:
         steps, last, results = replay_as_declared(self.exact, trace)
