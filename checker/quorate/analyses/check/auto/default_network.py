@@ -58,9 +58,8 @@ def default_network_build(exact: Exploration) -> ModelBuild | None:
     # The check for a cycle of locks is compiled as an invariant, but only the exact search reports it.
     if not names or exact.is_interpreted or exact.compiled != exact.selected:
         return None
-    if not any(prop.is_any_invariant for prop in exact.selected):
-        return None
-    return exact.build.cached(_as_default, tuple(names), _safety_names(exact))
+    has_invariant = any(prop.is_any_invariant for prop in exact.selected)
+    return exact.build.cached(_as_default, tuple(names), _safety_names(exact)) if has_invariant else None
 
 
 def _safety_names(exact: Exploration) -> tuple[str, ...]:
@@ -113,10 +112,11 @@ class DefaultNetworkEngine(CoveringEngine):
     def _advance(self) -> CoverRun | None:
         if self._holds:
             self.work += WAITING_WORK
+            self.is_reducing = False
             return self._pass_if_goals_are_reached()
         winner = super()._advance()
         # However deep this search gets, only the exact one can find what needs the declared network.
-        self.is_reducing &= self.work > WORK_BEFORE_BOOST and not self._holds and self._can_pass()
+        self.is_reducing &= self.work > WORK_BEFORE_BOOST and self._can_pass()
         return winner
 
     def _use(self, run: CoverRun, space: CoveredSpace) -> CoverRun | None:

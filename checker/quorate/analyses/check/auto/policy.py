@@ -117,20 +117,18 @@ class Portfolio:
     def _continue_without_exact_search(self) -> None:
         self.is_alone = True
         shared = self.meter.total
-        self._restart_crowded_out_engines()
-        while any(engine.is_exhaustive for engine in self._running()):
+        while any(engine.is_exhaustive for engine in self._running_or_restarted()):
             shared += SECOND
             self._catch_up(shared, math.inf)
-            self._restart_crowded_out_engines()
         self._catch_up(LAST_CHANCE, math.inf)
 
-    def _restart_crowded_out_engines(self) -> None:
-        for number, engine in enumerate(self.engines or ()):
+    def _running_or_restarted(self) -> list[SideEngine]:
+        engines = self.engines or []
+        for number, engine in enumerate(engines):
             if engine.is_exhaustive and engine.is_crowded_out:
-                restarted = self.stack.enter_context(closing(type(engine)(self.exact, self.answers)))
-                restarted.is_alone = True
-                assert self.engines is not None
-                self.engines[number] = restarted
+                engines[number] = self.stack.enter_context(closing(type(engine)(self.exact, self.answers)))
+                engines[number].is_alone = True
+        return self._running()
 
     def _running(self) -> list[SideEngine]:
         if self.engines is None:

@@ -58,12 +58,8 @@ def _keeps_every_run(probe: _Rewriter, selected: Collection[str]) -> bool:
     system = build.system([prop for prop in build.model._meta.model_properties() if prop.name in selected])
     indices = {index for index, (name, _) in enumerate(system.variables) if name in probe.networks}
     for constraint in system.constraints:
-        match constraint.condition:
-            case ir.Lazy(_, "and", conjuncts):
-                pass
-            case whole:
-                conjuncts = (whole,)
-        if any(read_set(part) & indices and may_fail(part) for part in conjuncts):
+        parts = constraint.condition.arguments if isinstance(constraint.condition, ir.Lazy) else [constraint.condition]
+        if any(read_set(part) & indices and may_fail(part) for part in parts):
             return False
     return all(_reads_only_in(probe.guards, indices, code) for code in (system, compile_inits(build.model)))
 
@@ -138,11 +134,9 @@ class _Rewriter(ast.NodeTransformer):
         return node
 
     def visit_Expr(self, node: ast.Expr) -> ast.AST | list[ast.stmt]:
-        if any(isinstance(part, ast.NamedExpr) for part in ast.walk(node)):
+        if any(isinstance(part, ast.NamedExpr | ast.Starred) for part in ast.walk(node)):
             return node
         match node.value:
-            case ast.Call(args=[ast.Starred(), *_]):
-                pass
             case ast.Call(ast.Attribute(ast.Attribute(ast.Name(owner), name), "clear" | "discard")) as call:
                 if owner == self._receiver and name in self.networks:
                     arguments = [*call.args, *(keyword.value for keyword in call.keywords)]
