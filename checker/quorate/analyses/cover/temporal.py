@@ -241,6 +241,6 @@ class CoverLiveness:
                 return Violated(self.replay.lasso_trace(prop, states, loop, steps))
             if shortest is None:
                 run = self.replay.replay.replay_path(states[: loop + 1]).extended(*steps)
-                trace = self.replay.replay.participants.trace("run", None, run, loop=loop)
+                trace = self.replay.replay.participants.trace("run", prop.name, run, loop=loop)
                 shortest = replace(trace, reasons=(f"this loop is no counterexample, because it starves {starved}",))
         return Inconclusive(MayNotComeToRest(self._labels(self.search.actions_around(found.node)), shortest))
