@@ -15,7 +15,7 @@ from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.state import Transition
-from quorate.language.versions import link_argument
+from quorate.language.versions import link_argument, link_network
 
 
 class FairnessGroup(NamedTuple):
@@ -39,9 +39,9 @@ def group_of_step(
 def per_values(model: Model, constraint: FairnessSpec, action: Action, arguments: Mapping[str, Any]) -> tuple[Any, ...]:
     """Return the values of a constraint's `per` arguments. A message with a version stands for its link."""
     values = {name: arguments.get(name) for name in constraint.per}
-    name = link_argument(action, model._meta.variables)
-    if name is not None and (message := values.get(name)) is not None:
-        values[name] = message.src, message.dst
+    network = link_network(action, model._meta.variables)
+    if network is not None and (message := values.get(action.arg_names[0])) is not None:
+        values[action.arg_names[0]] = network, message.src, message.dst
     return tuple(values[name] for name in constraint.per)
 
 

@@ -96,17 +96,22 @@ def declare_version_counters(declared: Mapping[str, Version]) -> Iterator[tuple[
         yield counter.name, counter
 
 
-def link_argument(action: Action, variables: Mapping[str, Type]) -> str | None:
-    """Return the name of a handler's message if fairness for each message means fairness for each link. It does if the
-    message has a version, so that its values are unbounded, and arrives only on FIFO networks."""
+def link_network(action: Action, variables: Mapping[str, Type]) -> str | None:
+    """Return a handler's network if fairness for each message means fairness for each link. It does if the message has
+    a version, so that its values are unbounded, and arrives on a single network, which is FIFO."""
     if action.message is None or not action.arg_names or not version_types(action.message):
         return None
-    networks = (kind for kind in variables.values() if isinstance(kind, NetworkType))
-    for network in networks:
-        for message in network.carried_types(action.message):
-            if network.form != "fifo" or version_types(network.link_type(message)):
-                return None
-    return action.arg_names[0]
+    networks = {name: kind for name, kind in variables.items() if isinstance(kind, NetworkType)}
+    carriers = [name for name, network in networks.items() if network.carried_types(action.message)]
+    if len(carriers) != 1 or (network := networks[carriers[0]]).form != "fifo":
+        return None
+    links = map(network.link_type, network.carried_types(action.message))
+    return None if any(map(version_types, links)) else carriers[0]
+
+
+def link_argument(action: Action, variables: Mapping[str, Type]) -> str | None:
+    """Return the name of a handler's message if the handler has a `link_network`."""
+    return None if link_network(action, variables) is None else action.arg_names[0]
 
 
 def find_version_misuse(

@@ -9,6 +9,7 @@ from quorate import (
     Model,
     Network,
     Node,
+    Party,
     Var,
     Version,
     action,
@@ -16,6 +17,7 @@ from quorate import (
     eventually,
     receive,
     require,
+    weak,
 )
 from quorate.data.errors import LoadError
 from quorate.data.verdict import FairAction
@@ -60,6 +62,57 @@ def test_no_link_is_starved(symmetry):
 def test_a_lasso_delivers_on_every_link(symmetry):
     trace = check(heartbeats(("m",), hears=False), symmetry=symmetry).verdict.trace
     assert sum(step.action == "on_beat" for step in trace.steps[trace.loop :]) >= 2
+
+
+def test_a_handler_for_two_networks_has_no_links():
+    single = type(heartbeats(("m",)))
+
+    class Doubled(single):
+        backup = Network(single.Beat, order="fifo", capacity=1)
+
+    with pytest.raises(LoadError, match="cannot apply separately to each Term"):
+        check(Doubled())
+
+
+class TwoNetworks(Model):
+    client = Party()
+    server = Party()
+    Term = Version(2)
+    Beat = Message(src=client, dst=server, term=Term)
+    Write = Message(src=client, dst=server, term=Term)
+    beats = Network(Beat, order="fifo", capacity=1)
+    writes = Network(Write, order="fifo", capacity=1)
+    term = Var(Term, init=0)
+    is_written = Bool(init=False)
+
+    @action(fair="weak")
+    def beat(self):
+        require(len(self.beats) == 0)
+        self.beats.send(self.Beat(src=self.client, dst=self.server, term=self.term))
+
+    @action(fair="weak")
+    def write(self):
+        require(len(self.writes) == 0)
+        self.writes.send(self.Write(src=self.client, dst=self.server, term=self.term))
+
+    @receive(Beat)
+    def on_beat(self, m):
+        pass
+
+    @receive(Write)
+    def on_write(self, m):
+        self.is_written = True
+
+    fairness = (weak(on_beat, on_write, per="m"),)
+
+    @eventually
+    def finishes(self):
+        return self.is_written
+
+
+@pytest.mark.slow
+def test_two_networks_do_not_share_a_link():
+    assert check(TwoNetworks()).verdict.name == "holds"
 
 
 def test_a_bag_has_no_links():
