@@ -13,7 +13,7 @@ def locate_capacity_bounds(model: Any) -> None:
     """Set the `capacity_span` of each network with the keyword. Raises LoadError if its source is unavailable."""
     for name, kind in model._meta.variables.items():
         if isinstance(kind, PruningNetworkType) and model._declared[name]._prunes_when_full:
-            kind.capacity_span = bound_span(model, name, "capacity")
+            kind.capacity_span = bound_span(model, name, "capacity", kind.capacity)
 
 
 def capacity_bounds(model: Any) -> dict[str, Span]:

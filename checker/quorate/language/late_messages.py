@@ -70,4 +70,4 @@ def resolve_late_bound(model: Any) -> LateBound | None:
     limit = model._resolver.resolve_int(networks[name].late, f"the late= of {name}")
     if limit < 0:
         raise ParameterError(f"the late= of {name} is negative: {limit}")
-    return LateBound(name, model._meta.variables[name], limit, bound_span(model, name, "late"))
+    return LateBound(name, model._meta.variables[name], limit, bound_span(model, name, "late", limit))

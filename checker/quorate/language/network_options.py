@@ -76,7 +76,7 @@ def apply_network_options(model: Any) -> None:
             network._prunes_when_full = options["when_full"] is WhenFull.PRUNE
 
 
-def bound_span(model: Any, network: str, keyword: str) -> Span:
+def bound_span(model: Any, network: str, keyword: str, value: int) -> Span:
     """Return the span whose text names the bound `late=` or `capacity=` in results. Raises LoadError without source."""
     # A generated subclass may hold an edited copy of the declaration.
     statements = (find_declaration(base, network) for base in type(model).__mro__)
@@ -85,5 +85,8 @@ def bound_span(model: Any, network: str, keyword: str) -> Span:
         problem = f"the source of {network}, whose {keyword}= is a bound, cannot be read"
         raise error_at(type(model), "Q009", problem, network, f"declare {network} in the class body")
     span = statement.keyword_span(keyword, with_name=True)
-    value = given_options(model._meta.parameters_in_use, network).get(keyword)
-    return span if value is None else LabeledSpan(**vars(span), label=f"{network}.{keyword}={value}")
+    is_given = keyword in given_options(model._meta.parameters_in_use, network)
+    # As in `Network(Ping, **options)`, both bounds may lack a keyword. Only their labels then distinguish them.
+    if is_given or span == statement.span():
+        return LabeledSpan(**vars(span), label=f"{network}.{keyword}={value}")
+    return span

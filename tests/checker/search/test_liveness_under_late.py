@@ -230,3 +230,66 @@ def test_cpython_postpones_a_step_too(effect, expected, tmp_path):
     model = load(tmp_path, [interpreted, method("on_ping", "weak", effect)], 0)
     assert check(model, properties=["once"]).verdict.name == expected
     assert model._object_findings.on_objects["beat"]
+
+
+@pytest.mark.parametrize("options", [{}, {"net.late": 3}, {"net.capacity": 1}])
+def test_a_full_network_is_no_postponement_if_the_declaration_has_no_keywords(options, tmp_path):
+    keywords = '**dict(duplicates=False, capacity=1, late=3, when_full="prune")'
+    header = HEADER.replace("duplicates=False, capacity=4, late={late}", keywords)
+    flood = method("flood", None, "require(repr(self.x).isalpha())", SEND)
+    path = tmp_path / "protocol.py"
+    path.write_text(header + flood + DELIVER + FINISH)
+    verdict = check(runpy.run_path(str(path))["Protocol"](**options), properties=["once"]).verdict
+    assert verdict.name == "inconclusive"
+    assert verdict.why.run.reasons[0].startswith("next, net.capacity=1 prunes flood()")
+
+
+REFINEMENT = """
+class Goal(Model):
+    done = Bool(init=False)
+
+    @action(fair={fair!r})
+    def finish(self):
+        self.done = True
+
+class Refining(Protocol):
+    def as_goal(self):
+        return {{"done": self.done}}
+
+    implements = refines(Goal, as_goal)
+"""
+
+
+@pytest.mark.parametrize("fair", ["weak", "strong"])
+@pytest.mark.parametrize(
+    "case",
+    [
+        "heartbeats do not excuse a weakly fair step",
+        "heartbeats do not excuse a strongly fair step",
+        "a retry loop postpones a step forever",
+        "no handler accepts the message",
+        "a postponed step that changes nothing is disabled",
+        "a guard after the send disables a postponed step",
+    ],
+)
+def test_the_rule_applies_to_the_fairness_of_a_refinement(case, fair, tmp_path):
+    methods, expected = CASES[case]
+    path = tmp_path / "protocol.py"
+    path.write_text(HEADER.format(late=0) + "".join(methods) + REFINEMENT.format(fair=fair))
+    assert check(runpy.run_path(str(path))["Refining"](), properties=["implements"]).verdict.name == expected
+
+
+def test_a_refinement_that_only_stutters_may_have_pruned_steps(tmp_path):
+    path = tmp_path / "protocol.py"
+    path.write_text(HEADER.format(late=0) + HEARTBEAT + DELIVER + REFINEMENT.format(fair=None))
+    result = check(runpy.run_path(str(path))["Refining"](), properties=["implements"])
+    assert result.properties["implements"].cannot_fail.cause == "stuttering"
+
+
+def test_a_step_that_the_abstract_model_postpones_is_not_known_to_be_starved(tmp_path):
+    never = method("finish", "strong", SEND, "require(len(self.net) == 9)")
+    refining = "\nclass Refining(Protocol):\n    implements = refines(Protocol)\n"
+    path = tmp_path / "protocol.py"
+    unfair = method("finish", None, "require(False)")
+    path.write_text(HEADER.format(late=0) + HEARTBEAT + DELIVER + never + refining + unfair)
+    assert check(runpy.run_path(str(path))["Refining"](), properties=["implements"]).verdict.name == "inconclusive"

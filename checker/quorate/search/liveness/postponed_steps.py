@@ -37,12 +37,18 @@ from quorate.compiler.ir_walk import walk_ir
 from quorate.search.liveness.edges_codegen import NO_TARGET, final_late_guard
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph
+from quorate.search.liveness.product import ProductGraph
+
+
+def postponing_states(graph: TransitionGraph) -> StateMask:
+    states: StateMask = (graph.live & np.uint8(StateFlags.POSTPONED)) != 0
+    return states
 
 
 def _postponing_nodes(graph: TransitionGraph, query: FairCycleQuery) -> StateMask:
     """Return the nodes of a query's graph that postpone a step while the property is pending."""
-    flags = graph.live[query.graph.to_state_ids(np.arange(query.graph.state_count))]
-    nodes: StateMask = query.undecided & ((flags & np.uint8(StateFlags.POSTPONED)) != 0)
+    states = query.graph.to_state_ids(np.arange(query.graph.state_count))
+    nodes: StateMask = query.undecided & postponing_states(graph)[states]
     return nodes
 
 
@@ -53,14 +59,14 @@ def find_excused_cycles(graph: TransitionGraph, query: FairCycleQuery, fairness:
     if not postponing.any():
         return postponing
     every_label = np.ones(graph.stutter_label + 1, bool)
-    cycles = _disabling_pruned(replace(query, inside=postponing), every_label).find_fair_states(fairness)
+    cycles = _disabling_pruned(graph, replace(query, inside=postponing), every_label).find_fair_states(fairness)
     system = graph.search.kernel.system
     is_uncertain = [_is_uncertain(system, action) for action in system.actions]
-    labels = np.append(np.repeat(is_uncertain, [own.size for own in graph.label_ranges]), False)
+    may_be_disabled = np.append(np.repeat(is_uncertain, [own.size for own in graph.label_ranges]), False)
     for table in fairness:
-        labels |= table.strong[table.groups] != 0
-    if labels.any() and not cycles.any():
-        cycles = _disabling_pruned(query, labels).find_fair_states(fairness)
+        may_be_disabled |= table.strong[table.groups] != 0
+    if may_be_disabled.any() and not cycles.any():
+        cycles = _disabling_pruned(graph, query, may_be_disabled).find_fair_states(fairness)
     return cycles & postponing
 
 
@@ -83,12 +89,14 @@ def find_undecided_nodes(
     return nodes
 
 
-def _disabling_pruned(query: FairCycleQuery, labels: NDArray[np.bool_]) -> FairCycleQuery:
+def _disabling_pruned(explored: TransitionGraph, query: FairCycleQuery, labels: NDArray[np.bool_]) -> FairCycleQuery:
     """Return the query on a graph in which the pruned steps with these `labels` belong to no fairness group."""
     graph = copy.copy(query.graph)
     graph.reserve(graph.memory_bytes + graph.edge_bytes * graph.edge_count)
     graph.labels = graph.labels[: graph.edge_count].copy()
-    is_pruned = graph.targets[: graph.edge_count] == NO_TARGET
+    # The query of a refinement also removes the targets of steps that no bound prunes.
+    targets = graph.targets if isinstance(graph, ProductGraph) else explored.targets
+    is_pruned = targets[: graph.edge_count] == NO_TARGET
     graph.labels[is_pruned & labels[graph.labels]] = graph.stutter_label
     return replace(query, graph=graph)
 

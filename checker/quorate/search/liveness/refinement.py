@@ -21,11 +21,13 @@ from quorate.language.source.locations import find_declaration
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit
+from quorate.search.liveness.edges_codegen import NO_TARGET
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.fairness import EdgeLabels, fairness_arguments
 from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph, array_addresses, packed_states
 from quorate.search.liveness.lasso import bfs_path
 from quorate.search.liveness.mapped_states import PackedStates, StateMapper
+from quorate.search.liveness.postponed_steps import postponing_states
 from quorate.search.liveness.refinement_codegen import RefinementKernel
 from quorate.search.options import SearchOptions
 
@@ -103,7 +105,13 @@ class RefinementChecker:
         # Stuttering yields at most one image per initial state, so most refinements need no pass over the edges.
         if not graph.search.level_ends or images.max() >= graph.search.level_ends[0]:
             return False
-        return np.array_equal(images[graph.edge_sources(np.uint32)], images[graph.targets[: graph.edge_count]])
+        targets = graph.targets[: graph.edge_count]
+        is_taken = targets != NO_TARGET
+        return np.array_equal(images[graph.edge_sources(np.uint32)[is_taken]], images[targets[is_taken]])
+
+    def is_postponing(self, states: StateMask) -> bool:
+        """Return True if the `late=` of the abstract model postpones a step in the image of one of the states."""
+        return bool(postponing_states(self.abstract_graph)[self.images[states]].any())
 
     @property
     def limiting_bounds(self) -> list[str]:
@@ -123,7 +131,9 @@ class RefinementChecker:
 
     def _starvation_queries(self, table: FairnessTable) -> Iterator[FairCycleQuery]:
         graph, abstract = self.graph, self.abstract_graph
-        sources, empty = abstract.edge_sources(np.uint32), np.zeros(graph.state_count, bool)
+        sources = abstract.edge_sources(np.uint32)
+        # Of the bounds, only `late=` can leave the abstract fairness undecided.
+        postponing = postponing_states(graph)
         group_ids = table.groups[abstract.labels[: abstract.edge_count]]
         subgraph = copy.copy(graph)
         subgraph.targets = np.empty(graph.edge_count, np.uint32)
@@ -138,6 +148,7 @@ class RefinementChecker:
             self.code.remove_group(*self.arguments, *abstract_arrays, group, subgraph.targets.ctypes.data)
             if is_strong:
                 all_states = np.ones(graph.state_count, bool)
-                yield FairCycleQuery(subgraph, all_states, None, active.astype(np.uint16), 1, empty, meets_bound=False)
+                acceptance = active.astype(np.uint16)
+                yield FairCycleQuery(subgraph, all_states, None, acceptance, 1, postponing, meets_bound=False)
             else:
-                yield FairCycleQuery(subgraph, active, None, None, 0, empty, meets_bound=False)
+                yield FairCycleQuery(subgraph, active, None, None, 0, active & postponing, meets_bound=False)
