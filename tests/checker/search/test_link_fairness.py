@@ -64,6 +64,12 @@ def test_a_lasso_delivers_on_every_link(symmetry):
     assert sum(step.action == "on_beat" for step in trace.steps[trace.loop :]) >= 2
 
 
+@pytest.mark.slow
+def test_a_lasso_can_lose_a_message():
+    trace = check(heartbeats(("m",), order="fifo", loss=True)).verdict.trace
+    assert "lose_net" in [step.action for step in trace.steps[trace.loop :]]
+
+
 def test_a_handler_for_two_networks_has_no_links():
     single = type(heartbeats(("m",)))
 

@@ -60,7 +60,8 @@ class EdgeLabels:
         labels = next(own for own in self.ranges if own.base <= label < own.base + own.size)
         arguments = self.decode(label)[1]
         if labels.link is not None:
-            name = self._actions[step.action].arg_names[0]
+            # The loss of a message is no declared action, so only the compiled one names its argument.
+            name = self.system.actions[self.ranges.index(labels)].choices[0].name
             link = arguments.pop(name)
             message = step.arguments[name]
             if (message.src, message.dst) != (link.src, link.dst):
