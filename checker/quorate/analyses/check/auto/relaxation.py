@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import ast
 import copy
+from collections import defaultdict
 from collections.abc import Collection, Iterator
 from types import FunctionType
 from typing import Any
@@ -22,15 +23,14 @@ from quorate.analyses.check.auto.related_models import with_networks
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
-from quorate.compiler.ir_walk import child_nodes, read_set
+from quorate.compiler.ir_walk import child_nodes
 from quorate.compiler.speculation_safety import may_fail
 from quorate.data.errors import Span
 from quorate.language.actions import ActionDeclaration, require, within
-from quorate.language.code_analysis.call_graph import CallGraph, function_tree, model_functions
+from quorate.language.code_analysis.call_graph import CallGraph, function_tree
 from quorate.language.model import derive_model
 from quorate.language.properties.base import Property
 from quorate.language.source.locations import node_span
-from quorate.language.source.parse_cache import referenced_names
 from quorate.language.source.scopes import nonlocal_value
 from quorate.language.transform.generated_functions import compile_function
 
@@ -51,30 +51,32 @@ def relaxed_build(build: ModelBuild, networks: tuple[str, ...], selected: Collec
 
 
 def _keeps_every_run(probe: _Rewriter, selected: Collection[str]) -> bool:
-    # Weakening a constraint would also change the code that calls it.
-    if any(probe.constraints & referenced_names(code.__code__) for code in model_functions(probe.build.model)):
-        return False
+    """Return True if the probe reads the networks only to receive, and in omitted conjuncts that cannot fail."""
     build = with_networks(probe.derived_build(), dict.fromkeys(probe.networks, WITHOUT_BOUNDS))
-    system = build.system([prop for prop in build.model._meta.model_properties() if prop.name in selected])
-    indices = {index for index, (name, _) in enumerate(system.variables) if name in probe.networks}
-    for constraint in system.constraints:
-        parts = constraint.condition.arguments if isinstance(constraint.condition, ir.Lazy) else [constraint.condition]
-        if any(read_set(part) & indices and may_fail(part) for part in parts):
+    properties = [prop for prop in build.model._meta.model_properties() if prop.name in selected]
+    for system in build.system(properties), compile_inits(build.model):
+        steps = tuple((action.body, action.choices[action.receives is not None :]) for action in system.actions)
+        if not _reads_only_in(ir.Guard, probe.guards, (steps, system.properties), system, probe.networks):
             return False
-    return all(_reads_only_in(probe.guards, indices, code) for code in (system, compile_inits(build.model)))
+        # A constraint may negate the guard of an action, or another constraint, so only its own conjuncts count.
+        for constraint in system.constraints:
+            if not _reads_only_in(ir.Fold, probe.returns[constraint.name], constraint, system, probe.networks):
+                return False
+    return True
 
 
-def _reads_only_in(guards: Collection[Span], networks: Collection[int], system: ir.System) -> bool:
-    """Return True if actions and properties read the networks only to receive, and in `guards` that cannot fail."""
-    pending: list[Any] = [system.properties]
-    for action in system.actions:
-        pending += action.body, action.choices[action.receives is not None :]
+def _reads_only_in(
+    kind: type[ir.Guard | ir.Fold], spans: Collection[Span], code: Any, system: ir.System, networks: Collection[str]
+) -> bool:
+    """Return True if `code` reads the networks only in the nodes of a `kind` at `spans`, and those cannot fail."""
+    sites = {number for number, site in enumerate(system.sites) if site.span in spans}
+    pending = [code]
     while pending:
         node = pending.pop()
-        if isinstance(node, ir.Guard) and system.sites[node.site].span in guards:
+        if isinstance(node, kind) and node.site in sites:
             if may_fail(node):
                 return False
-        elif isinstance(node, ir.Variable) and node.index in networks:
+        elif isinstance(node, ir.Variable) and system.variables[node.index][0] in networks:
             return False
         else:
             pending += child_nodes(node)
@@ -91,8 +93,8 @@ class _Rewriter(ast.NodeTransformer):
         self.overrides: dict[str, FunctionType] = {}
         self.guards: set[Span] = set()
         """The locations of the probe's conditions for the omitted conjuncts."""
-        self.constraints: set[str] = set()
-        """The names of the constraints that change."""
+        self.returns: defaultdict[str, set[Span]] = defaultdict(set)
+        """The same locations for each constraint, by its name."""
         model = type(build.model)
         self._calls = CallGraph(model, is_conservative=True)
         for name, member in model._declarations((FunctionType, ActionDeclaration, Property)).items():
@@ -113,22 +115,21 @@ class _Rewriter(ast.NodeTransformer):
             return
         self._method = method
         self._receiver = method.__code__.co_varnames[0]
-        self._is_constraint = is_constraint
+        self._constraint = name if is_constraint else None
         tree = copy.deepcopy(original)
         self.generic_visit(tree)
         if ast.dump(tree) != ast.dump(original):
             override = self.overrides[name] = compile_function(tree, method, {})
             override.__name__ = method.__name__
             override.__defaults__ = method.__defaults__
-            if is_constraint:
-                self.constraints.add(name)
 
     def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.AST:
         return node
 
     def visit_Return(self, node: ast.Return) -> ast.AST:
-        if not self._is_constraint or node.value is None or not self._may_read(node.value):
+        if self._constraint is None or node.value is None or not self._may_read(node.value):
             return node
+        self.returns[self._constraint].add(node_span(node, self._method.__code__.co_filename))
         parts = [self._stand_in(part, node) if self._may_read(part) else part for part in _conjuncts(node.value)]
         node.value = ast.copy_location(ast.BoolOp(ast.And(), parts), node.value) if parts[1:] else parts[0]
         return node
