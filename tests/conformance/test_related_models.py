@@ -219,6 +219,7 @@ RELAXED = {
     "a disjunction": (BAG, extra_action(f"within(a == b or {PUT} in self.net)")),
     "a helper": (BAG, extra_action("require(self.is_idle())") + IS_IDLE),
     "a constraint": (FIFO, CALM),
+    "a constraint with a local": (FIFO, method("@constraint; calm(self)", "top = 2", "return len(self.net) < top")),
     "an init": (BAG, method("@init(a=N, b=N); start(self, a, b)", "require(a == b and not self.net)")),
     "enabled of another action": (FIFO, extra_action("require(not self.enabled(self.put, a, b))", "self.net.clear()")),
     "a history variable": (
@@ -238,6 +239,8 @@ def test_removals_and_guards_that_read_the_network_are_omitted(only, load, netwo
 
 BREAK = "self.got[a] = 3"
 WAIT = method("@action; wait(self)", "require(len(self.net) == 0)")
+BREAK_AFTER_SEND = extra_action("require(self.sent[a] == 1)", BREAK)
+SENT = "sum(self.sent.values())"
 FAILING = {
     "an error in a conjunct": extra_action("require(1 // (2 - len(self.net)) >= 0)"),
     "an error in a constraint": method("@constraint; calm(self)", "return 1 // (2 - len(self.net)) >= 0"),
@@ -259,6 +262,12 @@ FAILING = {
     "enabled in a value": WAIT + extra_action("self.got[a] = 0 if self.enabled(self.wait) else 3"),
     "enabled in a guard": WAIT + extra_action("require(not self.enabled(self.wait))", BREAK),
     "enabled in an invariant": WAIT + method("@invariant; waits(self)", "return self.enabled(self.wait)"),
+    "enabled in a local of a constraint": WAIT
+    + method("@constraint; calm(self)", "idle = self.enabled(self.wait)", f"return not idle or {SENT} == 0")
+    + BREAK_AFTER_SEND,
+    "enabled in a branch of a constraint": WAIT
+    + method("@constraint; calm(self)", "if self.enabled(self.wait):", f"    return {SENT} == 0", "return True")
+    + BREAK_AFTER_SEND,
     "a constraint as a helper": method("@constraint; calm(self)", "return len(self.net) < 2")
     + extra_action(f"self.net.send({PUT})", f"self.net.send({PUT})", "assert self.calm()", "require(False)"),
     "a constraint that calls another": method("@constraint; calm(self)", "return len(self.net) < 9")
@@ -280,6 +289,23 @@ def test_omitting_a_guard_hides_no_failure(only, load, more):
 def test_an_error_that_an_omitted_guard_prevents_is_not_reported(only, load, guarded):
     only(DEFAULT_NETWORK)
     more = extra_action("require(any(m.src == a for m in self.net.of(self.Put)))", guarded)
+    result = check(load(counter(more=more)), strategy="auto", **QUICK)
+    assert (result.exit_code, methods(result)) == (Exit.HOLDS, [None])
+
+
+START = "@init(k=Int(0, 1), n=N); start(self, k, n)"
+SPURIOUS_STARTS = {
+    "an error in an init": method(START, "require(k == 1 or len(self.net) > 0)", "self.sent[n] = 1 // k"),
+    "an error in a constraint": method(START, "self.sent[n] = k")
+    + method("@constraint; calm(self)", f"return ({SENT} > 0 or len(self.net) > 0) and 1 // {SENT} >= 0"),
+    "a violation in a dropped state": method(START, "require(k == 0 or len(self.net) > 0)", "self.got[n] = k")
+    + method("@constraint; calm(self)", f"return {NOTHING_INVENTED}"),
+}
+
+
+@pytest.mark.parametrize("more", SPURIOUS_STARTS.values(), ids=SPURIOUS_STARTS)
+def test_a_failure_at_the_start_that_an_omitted_guard_prevents_is_not_reported(only, load, more):
+    only(DEFAULT_NETWORK)
     result = check(load(counter(more=more)), strategy="auto", **QUICK)
     assert (result.exit_code, methods(result)) == (Exit.HOLDS, [None])
 

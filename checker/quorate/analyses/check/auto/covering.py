@@ -14,7 +14,7 @@ from quorate.analyses.check.auto.work import PER_COVERING_UNIT, SECOND
 from quorate.analyses.cover.refusals import can_cover
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import UsageError
+from quorate.data.errors import LoadError, UsageError
 from quorate.data.reasons.inconclusive import MayNotComeToRest
 from quorate.data.results import SideMethod
 from quorate.data.verdict import Violated
@@ -35,6 +35,9 @@ class CoveringEngine(SideEngine):
 
     def _advance(self) -> CoverRun | None:
         self.run = self.run or self._start()
+        if self.run is None:
+            self.close()
+            return None
         space = self.run.search
         leader = self.exact.search
         with self._sharing_limits(space):
@@ -68,9 +71,17 @@ class CoveringEngine(SideEngine):
         exact = self.exact
         return exact.build, tuple(prop for prop in exact.selected if can_cover(exact.build, prop))
 
-    def _start(self) -> CoverRun:
+    def _start(self) -> CoverRun | None:
+        """Return None for a failure in the initial states. A related model may have more than the declared one, whose
+        failures the exact search reports."""
         exact = self.exact
-        run = CoverRun(*self._subject(), replace(exact.options, on_progress=None))
+        try:
+            run = CoverRun(*self._subject(), replace(exact.options, on_progress=None))
+        except LoadError:
+            return None
+        if run.initial.violations:
+            run.search.close()
+            return None
         if run.initial.stopped is not None:
             raise StopAtLimit(run.initial.stopped.why)
         if (finder := run.search.symmetry_finder) is not None:
