@@ -70,6 +70,18 @@ def with_after_steps(model: Any, actions: tuple[Action, ...]) -> tuple[Action, .
     )
 
 
+def history_variables(model: Any) -> dict[str, tuple[str, ...]]:
+    """Return the variables that `@after_step` writes, each with those that it only reads, and the `History` ones."""
+    variables = model._meta.variables
+    history: dict[str, tuple[str, ...]] = {name: () for name in variables if model._declared[name]._is_history}
+    model_class: type = type(model)
+    for method in dict.fromkeys(method.name for action in model._meta.actions for method in action.after_steps):
+        used, written = _uses(model_class, model._meta.lookup(method))
+        sources = tuple(name for name in variables if name in used - written)
+        history |= {name: sources for name in variables if name in written}
+    return history
+
+
 def _resolve(model: Any, name: str, node: Node) -> AfterStep:
     method = model._meta.lookup(name)
     if not isinstance(method, FunctionType):

@@ -17,15 +17,17 @@ from quorate import (
     Record,
     Seq,
     action,
+    after_step,
     check,
+    eventually,
     invariant,
     receive,
     require,
     violates,
 )
+from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_data
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.overview import build_overview
-from quorate_reports.diagrams.sequence.overview_grid import positions_in
 from quorate_reports.diagrams.sequence.overview_layout import overview_panels
 from quorate_reports.diagrams.sequence.shapes import Text, wrap_text
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
@@ -123,17 +125,137 @@ def test_a_sequence_has_one_place_and_its_cells_have_the_colors_of_their_values(
     assert ("cell shade1", pointer.x) in cells
 
 
-@pytest.mark.parametrize(
-    ("condition", "positions"),
-    [
-        ("log[i][:commit[j]] == log[j][:commit[j]]  is false", [("log", "commit", 0)]),
-        ("nodes[i].log[nodes[i].applied - 1].term > 0  is false", [("log", "applied", -0.5)]),
-        ("Violated for i = s1:", []),
-    ],
-)
-def test_a_position_is_read_from_the_false_condition(condition, positions):
-    found = [astuple(position) for position in positions_in([condition])]
-    assert [position for position in found if position[1] not in ("i", "j")] == positions
+class LastCommitted(Replicas):
+    def agree(self):
+        return all(self.committed[i] == 0 or self.log[i][self.committed[i] - 1] != 2 for i in self.Server)
+
+
+@pytest.mark.parametrize(("model", "offset", "is_slice"), [(Replicas, 0, True), (LastCommitted, -1, False)])
+def test_a_saved_trace_has_the_position_at_which_the_condition_indexes(model, offset, is_slice):
+    trace = check(model).trace
+    node = trace.steps[-1].node
+    [position] = trace_from_data(trace_to_data(trace)).positions
+    assert astuple(position) == (("log", node), ("committed", node), offset, is_slice)
+
+
+class Terms(Model):
+    """Each term has five steps. In term 3, an old request lowers the voter's promise."""
+
+    Server = Node(2)
+    Request = Message(src=Server, dst=Server, term=Int(1, 3))
+    network = Network(Request)
+    term = Map(Server, Int(0, 3), init=0)
+    sent = Map(Server, Int(0, 3), init=3)
+    promised = Map(Server, Int(0, 3), init=0)
+    highest = Map(Server, Int(0, 3), init=0)
+    steps = Map(Server, Bool(), init=False)
+
+    @after_step(i=Server)
+    def record(self, i):
+        self.highest[i] = max(self.highest[i], self.promised[i])
+        self.steps[i] = True
+
+    @action(i=Server, j=Server)
+    def campaign(self, i, j):
+        require(i != j and self.term[j] == 0 and self.sent[i] == 3 and self.promised[j] == self.term[i] < 3)
+        self.term[i] += 1
+        self.sent[i] = 0
+        self.network.send(self.Request(src=i, dst=j, term=self.term[i]))
+
+    @action(i=Server)
+    def work(self, i):
+        require(self.sent[i] < 3)
+        self.sent[i] += 1
+
+    @receive(Request)
+    def on_request(self, m):
+        require(self.sent[m.src] == 3 and (m.term > self.promised[m.dst] or self.promised[m.dst] == 3))
+        self.promised[m.dst] = m.term
+
+    @invariant
+    def keeps_promises(self):
+        return all(self.promised[i] == self.highest[i] for i in self.Server)
+
+
+@pytest.fixture(scope="module")
+def terms():
+    return build_diagram(trace_from_data(trace_to_data(check(Terms, strategy="exact").trace)))
+
+
+def test_each_round_ends_a_panel(terms):
+    assert terms.round_starts == (1, 6, 11)
+    assert {5, 10} <= {panel.last for panel in build_overview(terms)}
+
+
+def test_a_counter_that_messages_do_not_carry_is_no_round(late_ack):
+    assert late_ack.round_starts == ()
+
+
+def test_history_is_drawn_only_if_it_decides_the_verdict(terms):
+    drawn = {value.variable for values in terms.rows[-1].lane_values for value in values}
+    assert drawn == {"term", "sent", "promised", "highest"}
+
+
+def test_a_caption_keeps_the_step_that_the_violation_contradicts(terms):
+    assert any("sets promised to 3 in step 15" in line for panel in build_overview(terms) for line in panel.caption)
+
+
+class Fanout(Model):
+    """Six deliveries in a row write deciding values, after a long wait."""
+
+    Server = Node(2)
+    Write = Message(src=Server, dst=Server, key=Int(0, 5))
+    network = Network(Write, order="fifo", capacity=6)
+    ticks = Int(0, 21, init=0)
+    store = Map(Server, Map(Int(0, 5), Bool()), init=False)
+
+    @action
+    def wait(self):
+        require(self.ticks < 20)
+        self.ticks += 1
+
+    @action(i=Server, j=Server)
+    def write(self, i, j):
+        require(i != j and self.ticks == 20)
+        self.ticks += 1
+        for key in range(6):
+            self.network.send(self.Write(src=i, dst=j, key=key))
+
+    @receive(Write)
+    def on_write(self, m):
+        self.store[m.dst][m.key] = True
+
+    @invariant
+    def has_room(self):
+        return not any(all(self.store[i][key] for key in range(6)) for i in self.Server)
+
+
+def test_every_message_that_wrote_a_deciding_value_has_a_box():
+    panels = build_overview(build_diagram(check(Fanout, strategy="exact").trace))
+    assert [arrow.end for panel in panels for arrow in panel.messages] == [22, 23, 24, 25, 26, 27]
+    assert "wait 20 times" in panels[0].caption[0]
+
+
+class Latch(Model):
+    Server = Node(1)
+    progress = Map(Server, Int(0, 14), init=0)
+    is_paused = Map(Server, Bool(), init=False)
+    diagram_variables = ["progress"]
+
+    @action(i=Server, fair="weak")
+    def advance(self, i):
+        require(not self.is_paused[i] and self.progress[i] < 14)
+        self.progress[i] += 1
+        self.is_paused[i] = self.progress[i] == 13
+
+    @eventually
+    def finishes(self):
+        return all(self.progress[i] == 14 for i in self.Server)
+
+
+def test_a_stuck_run_shows_the_variable_that_blocks_it():
+    [values] = build_diagram(trace_from_data(trace_to_data(check(Latch).trace))).rows[-1].lane_values
+    assert {value.variable for value in values if value.is_blamed} == {"progress", "is_paused"}
 
 
 def test_a_long_name_breaks_between_its_words():

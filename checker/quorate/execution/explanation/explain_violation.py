@@ -64,6 +64,7 @@ def _explained(trace: Trace, reason: Reason | None, model: Model, states: Sequen
         reasons=(heading, *(DETAIL_PREFIX + line for line in lines)),
         summary=reason.line() if lines else "",
         decided_by=tuple(dict.fromkeys((*cells, *violation.cells_in_loop()))),
+        positions=tuple(dict.fromkeys(place for condition in reason.conditions for place in condition.positions)),
     )
 
 

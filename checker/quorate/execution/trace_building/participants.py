@@ -47,6 +47,7 @@ from quorate.execution.trace_building.tagged_records import tagged_record_variab
 from quorate.host.interrupt import AbortableStep, abort_if_overdue
 from quorate.host.optional_step import OptionalStep
 from quorate.host.step_polling import StepBudget
+from quorate.language.after_step import history_variables
 from quorate.language.display_hints import hidden_variables, title_in_trace
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
@@ -140,6 +141,7 @@ class Participants:
         parties = tuple(self._node_name(kind.unrank(0)) for kind in self._types if kind.is_party)
         trace = replace(trace, parties=parties, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
         trace = replace(trace, tagged_records=tagged_record_variables(self._model))
+        trace = replace(trace, history=history_variables(self._model))
         with AbortableStep():
             if loop is not None or kind == "deadlock":
                 trace = replace(trace, unhandled=tuple(self._unhandled(run.states, loop)))

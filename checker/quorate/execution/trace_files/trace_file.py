@@ -15,6 +15,7 @@ from quorate.data.trace import (
     BlockedStep,
     Data,
     Fault,
+    SequencePosition,
     Source,
     StatePath,
     StepData,
@@ -65,11 +66,13 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         "fault": None if trace.fault is None else fault_to_data(trace.fault),
         **({"hidden": list(trace.hidden)} if trace.hidden else {}),
         **({"unhandled": [asdict(entry) for entry in trace.unhandled]} if trace.unhandled else {}),
-        **({"blocked": [asdict(entry) for entry in trace.blocked]} if trace.blocked else {}),
+        **({"blocked": list(map(_blocked_to_data, trace.blocked))} if trace.blocked else {}),
         **({"diagram_variables": list(trace.diagram_variables)} if trace.diagram_variables else {}),
         **({"parties": list(trace.parties)} if trace.parties else {}),
         **({"data_nodes": list(trace.data_nodes)} if trace.data_nodes else {}),
         **({"bound_counters": list(trace.bound_counters)} if trace.bound_counters else {}),
+        **({"history": {name: list(trace.history[name]) for name in trace.history}} if trace.history else {}),
+        **({"positions": list(map(_position_to_data, trace.positions))} if trace.positions else {}),
         **({"tagged_records": list(trace.tagged_records)} if trace.tagged_records else {}),
         **({"nearest_state": dict(trace.nearest_state)} if trace.nearest_state else {}),
         **({"divergence": _divergence_to_data(trace.divergence)} if trace.divergence else {}),
@@ -122,6 +125,7 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
 
         data = upgrade_legacy_metadata(data)
     fault = read_field(data, "fault", dict, optional=True)
+    history = read_field(data, "history", dict, optional=True) or {}
     return {
         "kind": read_field(data, "kind", str),
         "property": read_field(data, "property", str, optional=True),
@@ -142,6 +146,8 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "parties": read_unique_names(data, "parties"),
         "data_nodes": read_unique_names(data, "data_nodes"),
         "bound_counters": read_unique_names(data, "bound_counters"),
+        "history": {name: read_strings(history, name) for name in history},
+        "positions": tuple(map(_position_from_data, read_field(data, "positions", list, optional=True) or ())),
         "tagged_records": read_unique_names(data, "tagged_records"),
         "nearest_state": read_field(data, "nearest_state", dict, optional=True),
         "divergence": _divergence_from_data(read_field(data, "divergence", dict, optional=True)),
@@ -344,7 +350,23 @@ def _blocked_from_data(data: Any) -> BlockedStep:
         read_field(data, "condition", str),
         read_field(data, "after_step", int, optional=True),
         read_field(data, "counter", str, optional=True) or "",
+        read_decided_by(data, "cells"),
     )
+
+
+def _blocked_to_data(step: BlockedStep) -> dict[str, Any]:
+    return asdict(step) | {"cells": [list(path) for path in step.cells]}
+
+
+def _position_to_data(position: SequencePosition) -> dict[str, Any]:
+    return asdict(position) | {"sequence": list(position.sequence), "index": list(position.index)}
+
+
+def _position_from_data(data: Any) -> SequencePosition:
+    if not isinstance(data, dict):
+        raise ValueError('"positions" contains a value that is not an object')
+    sequence, index = read_strings(data, "sequence"), read_strings(data, "index")
+    return SequencePosition(sequence, index, read_field(data, "offset", int), read_field(data, "is_slice", bool))
 
 
 def _require_message(value: Any, key: str) -> Data:

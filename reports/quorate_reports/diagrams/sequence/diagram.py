@@ -34,6 +34,7 @@ from quorate_reports.diagrams.sequence.message_matching import (
     is_message,
     match_messages,
 )
+from quorate_reports.diagrams.sequence.rounds import round_starts
 from quorate_reports.diagrams.sequence.tracked_variables import is_same_key, messages_in, node_state
 from quorate_reports.text.nearest_state import describe_difference, unreachable_parts
 from quorate_reports.text.values import (
@@ -111,6 +112,7 @@ class _DiagramBuilder:
             returns=trace.returns(),
             divergence=trace.divergence,
             is_undecided=trace.is_undecided,
+            round_starts=round_starts(trace, self.lane_state.node_variables),
             fault_context=() if trace.fault is None else tuple(map(printable, _fault_context(trace.fault))),
         )
 

@@ -189,6 +189,8 @@ class SequenceDiagram:
     """The failing statement, to which the message of a failed step refers, and the values that it reads."""
     divergence: VersionDivergence | None = None
     is_undecided: bool = False
+    round_starts: tuple[int, ...] = ()
+    """The steps that start a new term, ballot or other round."""
 
     @property
     def node_lane_count(self) -> int:

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from quorate.data.trace import StatePath, Trace
+from quorate.data.trace import SequencePosition, StatePath, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
 from quorate_reports.diagrams.sequence.lane_roles import constant_roles
 from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_enum
@@ -31,7 +31,7 @@ MAX_VALUE_WIDTH = 40
 """A value with more characters is split into its components, or is listed with the step's other changes."""
 MAX_DECIDING_WIDTH = 140
 """The limit for a value that decides the verdict and cannot be split."""
-MAX_EDITED_VARIABLES = 2
+MAX_CAUSE_VARIABLES = 2
 MAX_ROLES = 2
 
 
@@ -42,7 +42,7 @@ class LaneState:
     """
 
     def __init__(self, trace: Trace, view: StateView, owners: Mapping[str, int]) -> None:
-        trace = _with_edited_cells(trace)
+        trace = _with_causes(trace)
         self._trace, self._view, self._owners = trace, view, owners
         self._actor_variables = actor_variables(trace)
         self._nodes = [node for node in trace.lanes if node in owners]
@@ -56,6 +56,10 @@ class LaneState:
         # A failed statement has no property, but it names the values that it read.
         sources = " ".join(source for source, _ in trace.fault.values) if trace.fault else ""
         reads = {*trace.reads, *re.findall(r"\bself\.(\w+)", sources)}
+        # The protocol's variables tell the story. A record of them is drawn only if it decides the verdict.
+        reads |= {source for name in reads for source in trace.history.get(name, ())}
+        for name in trace.history.keys() - {*self._requested, *(path[0] for path in trace.decided_by)}:
+            self._variables.pop(name, None)
         read = [name for name in self._variables if name in reads and not self._requested]
         # Variables that decide the property have priority.
         self._read = sorted(read, key=lambda name: all(path[0] != name for path in trace.decided_by))
@@ -73,6 +77,7 @@ class LaneState:
         self.last_writes = last_writes(trace)
         self._on_nodes = self._style_groups(self._select_node_groups())
         self._shorten_field_labels()
+        self._positions = list(self._drawn_positions())
         self.shared = tuple(self._select_shared())
         self._shared_styles = [ValueStyle([tracked], self._nodes) for tracked in self.shared]
 
@@ -90,8 +95,9 @@ class LaneState:
         self, tracked: TrackedVariable, style: ValueStyle, row: int, deciding: Sequence[StatePath]
     ) -> LaneValue:
         """Return a lane's value. A step invariant also reads the state before, so its deciding values show both."""
-        value = style.lane_value(tracked, row, deciding)
-        if (divergence := self._trace.divergence) is not None and self._trace.is_new_step(row):
+        value = self._with_positions(style.lane_value(tracked, row, deciding), tracked, row)
+        divergence = None if tracked.variable in self._trace.history else self._trace.divergence
+        if divergence is not None and self._trace.is_new_step(row):
             # The cells are those of the one step that the summary names.
             cells = divergence.cells if divergence.summary.startswith(f"Step {row} ") else ()
             is_whole = not cells or (tracked.variable,) in cells
@@ -102,6 +108,33 @@ class LaneState:
         if is_transition and value.kind in ("number", "text"):
             return replace(value, text=f"{tracked.value_at(row - 1)} → {value.text}")
         return value
+
+    def _with_positions(self, value: LaneValue, tracked: TrackedVariable, row: int) -> LaneValue:
+        """Mark a value by which the violated condition indexes a sequence, or the places in such a sequence."""
+        for sequence, index, position in self._positions:
+            if tracked.label == index and value.kind == "number":
+                value = replace(value, is_index=True)
+            if tracked.label == sequence:
+                neighbors = (other for other, _ in self._on_nodes if other.owner == tracked.owner)
+                numbers = (other.data_at(row) for other in neighbors if other.label == index)
+                # A slice ends between two cells, and an index points to the middle of one.
+                offset = position.offset + (0 if position.is_slice else 0.5)
+                pointers = [number + offset for number in numbers if isinstance(number, int)]
+                value = replace(value, pointers=tuple(dict.fromkeys((*value.pointers, *pointers))))
+        return value
+
+    def _drawn_positions(self) -> Iterator[tuple[str, str, SequencePosition]]:
+        """Yield the labels of a sequence and of its index, with the position, if the lanes of nodes show both."""
+        labels = {tracked.path: tracked.label for tracked, _ in self._on_nodes}
+        sequences = {tracked.path for tracked, style in self._on_nodes if style.kind == "sequence"}
+        for position in self._trace.positions:
+            if position.sequence in sequences and position.index in labels:
+                yield labels[position.sequence], labels[position.index], position
+
+    @property
+    def node_variables(self) -> list[list[TrackedVariable]]:
+        """The values that change on the nodes, drawn or not, in groups that have one value per node."""
+        return [group for groups in self._per_node.values() for group in groups]
 
     def roles(self) -> dict[str, tuple[str, ...]]:
         """Return, for each node, the values that never change and distinguish it from the other nodes of its type."""
@@ -324,14 +357,19 @@ class LaneState:
         yield from (name for name, tracked in self._variables.items() if any(map(tracked.changes_at, ticks)))
 
 
-def _with_edited_cells(trace: Trace) -> Trace:
-    """Also draw the state that an edit changes, and blame the state that disables a missing step."""
+def _with_causes(trace: Trace) -> Trace:
+    """Also draw the state that an edit changes. Blame the state that disables a missing step or, if there is none,
+    the step that came closest to helping a stuck run."""
     divergence = trace.divergence
-    if divergence is None or not divergence.names_a_step:
-        return trace
-    if divergence.kind == "missing step":
-        trace = replace(trace, decided_by=(*divergence.cells, *trace.decided_by))
-    names = list(dict.fromkeys(path[0] for path in divergence.cells))[:MAX_EDITED_VARIABLES]
+    if divergence is not None and divergence.kind == "missing step":
+        cells = blamed = divergence.cells
+    elif divergence is not None and divergence.names_a_step:
+        cells, blamed = divergence.cells, ()
+    else:
+        cells = blamed = next((step.cells for step in trace.blocked if step.cells), ())
+    names = [name for name in dict.fromkeys(path[0] for path in cells) if name not in trace.history]
+    names = names[:MAX_CAUSE_VARIABLES]
+    trace = replace(trace, decided_by=(*blamed, *trace.decided_by))
     if not trace.diagram_variables:
         return replace(trace, reads=(*trace.reads, *names))
     return replace(trace, diagram_variables=tuple(dict.fromkeys((*trace.diagram_variables, *names))))

@@ -51,6 +51,10 @@ class LaneValue:
     is_last_write: bool = False
     is_edited: bool = False
     """True in a new step for a value that the previous version writes differently, or that disables the step there."""
+    is_index: bool = False
+    """True if the violated condition indexes a sequence by the value."""
+    pointers: tuple[float, ...] = ()
+    """The places in a sequence at which the violated condition indexes it, in cells from its start."""
 
     @property
     def is_self_explanatory(self) -> bool:
@@ -80,7 +84,7 @@ class ValueStyle:
 
     def lane_value(self, tracked: TrackedVariable, row: int, deciding: Sequence[StatePath]) -> LaneValue:
         """Return the value of `tracked` in `row`, blaming the parts that the `deciding` paths name."""
-        data, text = tracked.history[min(row, len(tracked.history) - 1)], tracked.value_at(row)
+        data, text = tracked.data_at(row), tracked.value_at(row)
         is_changed = tracked.changes_at(row) if row else self.kind == "enum" or not is_blank(data)
         inner = tracked.deciding_parts(deciding)
         shade = self._shades[text] if self.kind == "enum" else 0

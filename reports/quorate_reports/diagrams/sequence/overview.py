@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection
 from dataclasses import dataclass
-from itertools import chain, groupby, pairwise
+from itertools import chain, pairwise
 
 from quorate_reports.diagrams.sequence.diagram_data import MessageArrow, SequenceDiagram
+from quorate_reports.diagrams.sequence.overview_caption import Captions
 
 MAX_STEPS_WITHOUT_OVERVIEW = 12
-PANEL_COUNT = 5
-MAX_CAPTION_LINES = 5
-MAX_EVENTS_PER_LINE = 6
+MIN_PANELS, MAX_PANELS = 5, 10
+MAX_ROUND_PANELS = 6
+MIN_ROUND_STEPS = 3
+"""A shorter round, such as a timeout that is directly followed by another, shares the panel of the next one."""
 MAX_MESSAGES = 2
 
 
@@ -31,14 +33,16 @@ def build_overview(diagram: SequenceDiagram, max_short: int = MAX_STEPS_WITHOUT_
     if len(diagram.rows) - 1 <= max_short or not any(diagram.rows[-1].lane_values):
         return []
     spans = (range(start + 1, end + 1) for start, end in pairwise(_turning_points(diagram)))
-    return [OverviewPanel(span[0], span[-1], _caption(diagram, span), _key_messages(diagram, span)) for span in spans]
+    captions = Captions(diagram)
+    return [OverviewPanel(span[0], span[-1], captions.lines(span), _key_messages(diagram, span)) for span in spans]
 
 
 def _key_messages(diagram: SequenceDiagram, numbers: range) -> tuple[MessageArrow, ...]:
     def rank(arrow: MessageArrow) -> tuple[bool, bool, int]:
-        """An edited step matters most, and then a message that was under way since an earlier panel."""
+        """An edited step matters most, and then the earliest write of a deciding value: later steps follow from it."""
         is_edited = any(diagram.rows[number].is_new for number in numbers if number in (arrow.start, arrow.end))
-        return is_edited, (arrow.start or 0) < numbers[0], arrow.end or 0
+        is_write = arrow.end is not None and diagram.rows[arrow.end].is_last_write
+        return is_edited, is_write, -(arrow.end or 0)
 
     received = [arrow for arrow in diagram.arrows if arrow.end in numbers and arrow.is_deciding]
     if len(received) > MAX_MESSAGES:
@@ -68,12 +72,16 @@ def _turning_points(diagram: SequenceDiagram) -> list[int]:
     writes = (number for number in range(new) if any(v.is_changed for lane in rows[number].lane_values for v in lane))
     points.update((max(writes, default=0), new))
     points.add(diagram.loop or 0)
-    while len(points) <= PANEL_COUNT:
+    points.update(_round_ends(diagram, points))
+    while len(points) <= MIN_PANELS or (len(points) <= MAX_PANELS and _crowded_steps(diagram, points)):
         shown = {member for number in points for member in _deciding_members(diagram, number)}
-        # A step is worth more if it shows a new member, or is in the middle of a long stretch.
+        crowded = _crowded_steps(diagram, points)
+        # The criteria of a step, by priority. The last one prefers the middle of a long stretch.
         scores = {
             number: (
                 bool(_deciding_members(diagram, number) - shown),
+                number in crowded,
+                _writes_deciding_data(diagram, number),
                 _importance(diagram, number) * min(number - start, end - number),
             )
             for start, end in pairwise(sorted(points))
@@ -81,6 +89,35 @@ def _turning_points(diagram: SequenceDiagram) -> list[int]:
         }
         points.add(max(scores, key=scores.__getitem__))
     return sorted(points)
+
+
+def _round_ends(diagram: SequenceDiagram, points: Collection[int]) -> list[int]:
+    """Return the last step of each round that has enough steps since the previous turning point."""
+    ends: list[int] = []
+    for start in diagram.round_starts:
+        previous = max(point for point in (*points, *ends) if point < start)
+        if start - 1 - previous >= MIN_ROUND_STEPS:
+            ends.append(start - 1)
+    return ends[-MAX_ROUND_PANELS:]
+
+
+def _crowded_steps(diagram: SequenceDiagram, points: Collection[int]) -> set[int]:
+    """Return the deliveries that write a deciding value, in the panels that have no room for all of them."""
+    writes = [
+        arrow.end
+        for arrow in diagram.arrows
+        if arrow.end is not None and arrow.status != "read"
+        if diagram.rows[arrow.end].is_last_write or diagram.rows[arrow.end].highlight != "plain"
+    ]
+    by_panel = ({number for number in writes if start < number <= end} for start, end in pairwise(sorted(points)))
+    return {number for numbers in by_panel if len(numbers) > MAX_MESSAGES for number in numbers}
+
+
+def _writes_deciding_data(diagram: SequenceDiagram, number: int) -> bool:
+    """Return True for the last write of a deciding value. A caption is enough for a new role or round."""
+    values = chain(*diagram.rows[number].lane_values)
+    is_data = any(value.is_last_write and value.kind != "enum" for value in values)
+    return is_data and number not in diagram.round_starts
 
 
 def _deciding_members(diagram: SequenceDiagram, number: int) -> set[tuple[str, str]]:
@@ -101,36 +138,3 @@ def _importance(diagram: SequenceDiagram, number: int) -> int:
     if any(value.variable in deciding and value.kind != "enum" for value in changed):
         return 5
     return 2 if changed else 1
-
-
-def _caption(diagram: SequenceDiagram, numbers: range) -> tuple[str, ...]:
-    events = [(diagram.rows[number].lane, event) for number in numbers for event in _events(diagram, number, numbers)]
-    lines = []
-    for lane, group in groupby(events, key=lambda pair: pair[0]):
-        texts = _abridged([text for text, _ in groupby(text for _, text in group)], MAX_EVENTS_PER_LINE)
-        name = "" if lane is None else f"{diagram.lanes[lane].name}: "
-        lines.append(name + ", ".join(texts))
-    return tuple(_abridged(lines, MAX_CAPTION_LINES))
-
-
-def _events(diagram: SequenceDiagram, number: int, numbers: range) -> Iterator[str]:
-    """Describe one of the steps `numbers`. A delivery is implied if one of them has sent the message."""
-    row = diagram.rows[number]
-    arrow = next((arrow for arrow in diagram.incoming_arrows.get(number, ()) if arrow.status != "read"), None)
-    if arrow is None:
-        names = " ".join(diagram.lanes[lane].name for lane in row.partners)
-        yield f"{row.action} to {names}" if names else row.short_call
-    elif arrow.status == "lost":
-        yield f"{arrow.tag} is lost"
-    elif arrow.status == "again" or (arrow.is_delayed and arrow.start and arrow.start < numbers[0]):
-        yield f"gets {arrow.tag} of step {arrow.start or 0}{' again' if arrow.status == 'again' else ''}"
-    elif number == numbers[-1] or row.is_new:
-        yield f"gets {arrow.tag}"
-    if arrow is not None and row.lane is not None:
-        enums = [value for value in row.lane_values[row.lane] if value.kind == "enum" and value.is_changed]
-        for value in (value for value in enums if value.text not in ("True", "False")):
-            yield f"becomes {value.text}" if value.is_self_explanatory else f"{value.variable} becomes {value.text}"
-
-
-def _abridged(items: list[str], limit: int) -> list[str]:
-    return items if len(items) <= limit else [items[0], "…", *items[2 - limit :]]

@@ -92,6 +92,9 @@ class TrackedVariable:
         """The display width of the longest of the name and the values."""
         return max(text_width(text) for text in (self.name, *self.values))
 
+    def data_at(self, row: int) -> Data:
+        return self.history[min(row, len(self.history) - 1)]
+
     def value_at(self, row: int) -> str:
         """Return the value in `row`. The row of a failed step repeats the last value."""
         return self.values[min(row, len(self.values) - 1)]

@@ -7,10 +7,10 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
-from itertools import islice
+from itertools import chain, islice
 from typing import Any
 
-from quorate.data.trace import DETAIL_PREFIX, StatePath
+from quorate.data.trace import DETAIL_PREFIX, SequencePosition, StatePath
 from quorate.execution.explanation.causes.differences import differing_cells
 from quorate.execution.expressions.expression_reads import exact_location, find_reads, state_location
 from quorate.execution.expressions.expression_text import SourcePrinter, parenthesize_operand
@@ -43,6 +43,7 @@ class WrittenCondition:
     is_trivial: bool = False
     differing: tuple[StatePath, ...] = ()
     """The cells in which two compared maps, records, sequences or sets differ."""
+    positions: tuple[SequencePosition, ...] = ()
 
 
 def written_condition(node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> WrittenCondition:
@@ -74,7 +75,30 @@ def written_condition(node: ast.expr, env: dict[str, Any], printer: SourcePrinte
         compared=tuple(filter(None, (exact_location(side, env, printer) for side in _outer_sides(node)))),
         is_trivial=is_trivial,
         differing=tuple(islice(differing_cells(node, env, printer), MAX_DIFFERING_CELLS)),
+        positions=tuple(_sequence_positions(node, env, printer)),
     )
+
+
+def _sequence_positions(node: ast.expr, env: dict[str, Any], printer: SourcePrinter) -> Iterator[SequencePosition]:
+    """Yield the places at which a condition indexes or slices one cell of the state by another."""
+    for subscript in (part for part in ast.walk(node) if isinstance(part, ast.Subscript)):
+        key = subscript.slice
+        ends = (key.lower, key.upper) if isinstance(key, ast.Slice) else (key,)
+        for term, offset in chain.from_iterable(map(_terms_with_offsets, filter(None, ends))):
+            sequence, index = (exact_location(part, env, printer) for part in (subscript.value, term))
+            if sequence and index:
+                yield SequencePosition(sequence, index, offset, is_slice=isinstance(key, ast.Slice))
+
+
+def _terms_with_offsets(index: ast.expr) -> list[tuple[ast.expr, int]]:
+    """Return the values that an index may have: `min(a, b) - 1` is `a` or `b`, each with the offset -1."""
+    match index:
+        case ast.BinOp(left, ast.Add() | ast.Sub() as operator, ast.Constant(int(number))):
+            shift = number if isinstance(operator, ast.Add) else -number
+            return [(term, offset + shift) for term, offset in _terms_with_offsets(left)]
+        case ast.Call(ast.Name("min" | "max"), arguments):
+            return [pair for argument in arguments for pair in _terms_with_offsets(argument)]
+    return [(index, 0)]
 
 
 def _outer_sides(node: ast.expr) -> Iterator[ast.expr]:

@@ -152,7 +152,8 @@ class _BlockedStepSearch:
             return None
         is_only_obstacle = candidate.missing == 1 and guard_of(replay.visits[-1].statement) is not None
         counter = self._exhausted_counter(replay, guards[0]) if is_only_obstacle else ""
-        return BlockedStep(call, "guard", text, number, counter)
+        cells = dict.fromkeys(path for guard in guards for path in guard.places())
+        return BlockedStep(call, "guard", text, number, counter, tuple(cells))
 
     def _exhausted_counter(self, replay: StepReplay, guard: Reason) -> str:
         """Return the counter in a guard that is at the end of its range, if that alone blocks the step."""
