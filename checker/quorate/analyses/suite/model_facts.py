@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.claim import ParameterValue
@@ -34,6 +34,10 @@ class ModelFacts:
     defaults: Mapping[str, ParameterValue]
     """The default of every Boolean and enum parameter."""
     variable_names: tuple[str, ...]
+    boolean_docs: Mapping[str, str] = field(default_factory=dict)
+    """The `doc` of each Boolean parameter that has one."""
+    choice_counts: Mapping[str, int] = field(default_factory=dict)
+    """The number of values of each Boolean and enum parameter."""
 
 
 def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
@@ -43,6 +47,7 @@ def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
     classes = user_classes(model)
     parameters = {**instance._meta.parameters(), **instance._meta.literal_counts()}
     values = {name: param.resolve(instance._meta.parameters_in_use) for name, param in parameters.items()}
+    options = {name: param for name, param in parameters.items() if param.choices is not None}
     declared = instance._declarations(Declaration)
     sizes = [node.n for node in declared.values() if isinstance(node, Node) and not isinstance(node, Party)]
     return ModelFacts(
@@ -54,10 +59,10 @@ def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
         doc=model.__doc__ or "",
         nodes=str(sizes[0]) if sizes and isinstance(sizes[0], Param) else None,
         values={name: constant_to_data(value) for name, value in (values | instance._meta.given_options).items()},
-        defaults={
-            name: constant_to_data(param.default) for name, param in parameters.items() if param.choices is not None
-        },
+        defaults={name: constant_to_data(param.default) for name, param in options.items()},
         variable_names=tuple(name for name, declaration in declared.items() if declaration.is_variable),
+        boolean_docs={name: param.doc for name, param in options.items() if type(param.default) is bool and param.doc},
+        choice_counts={name: len(param.choices or ()) for name, param in options.items()},
     )
 
 

@@ -7,6 +7,7 @@ from typing import Literal, TypeAlias, assert_never
 
 from quorate.data.errors import Diagnostic, join_names
 from quorate.data.fieldless import Fieldless
+from quorate.data.nouns import pluralize
 from quorate.data.reasons.size_advice import GUIDE
 
 # -- suggested commands
@@ -142,11 +143,6 @@ class HiddenBugWarning:
     remark: Diagnostic
 
 
-@dataclass(frozen=True)
-class BigChecksSkipped:
-    checks: int
-
-
 AdviceNote: TypeAlias = (
     ExpectedViolationMissed
     | UntakenActions
@@ -159,7 +155,6 @@ AdviceNote: TypeAlias = (
     | BaselineDiffers
     | MissingDecorator
     | HiddenBugWarning
-    | BigChecksSkipped
 )
 
 EXAMPLE_INVARIANT = """\
@@ -190,7 +185,8 @@ def describe_note(note: AdviceNote) -> str:
         case SuggestProve():
             return "`quorate prove` allows more time"
         case ChecksNotInBaseline(checks):
-            return f"{_count_checks(checks)} not in the baseline yet; run `quorate test --update` to record the results"
+            count = pluralize(checks, "check")
+            return f"{count} not in the baseline yet; run `quorate test --update` to record the results"
         case BaselineDiffers(loses_claims=True):
             return "review each lost claim; `quorate test --update` accepts them, and notes that in the baseline"
         case BaselineDiffers():
@@ -199,11 +195,5 @@ def describe_note(note: AdviceNote) -> str:
             return f"{diagnostic.message}: {diagnostic.hint}"
         case HiddenBugWarning(diagnostic):
             return f"Warning: {diagnostic.with_hint}"
-        case BigChecksSkipped(checks):
-            return f"{_count_checks(checks, 'big check')} skipped; pass --all to run everything"
         case _:
             assert_never(note)
-
-
-def _count_checks(count: int, noun: str = "check") -> str:
-    return f"{count:,} {noun}{'' if count == 1 else 's'}"

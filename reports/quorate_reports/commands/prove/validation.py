@@ -16,20 +16,16 @@ def describe_mistranslation(mistranslation: Mistranslation) -> str:
 
 
 def validation_remarks(result: ProofResult, *, verbose: bool) -> Iterator[str]:
-    """Yield the gaps in the validation of a proof. Subjects that it covered in part are counted, unless `verbose`."""
+    """Yield the gaps in the validation of a proof. `verbose` adds the subjects that needed smaller sizes."""
     if verbose and result.mistranslation is not None:
         yield f"Validation of {result.mistranslation.subject} failed: {result.mistranslation.detail}"
     if undecided := result.validation.undecided:
         yield f"z3 could not validate the encoding of {_count(undecided)}{_listing(undecided, verbose=verbose)}"
     by_values: dict[str, list[str]] = {}
-    for subject, values in result.validation.reduced:
+    for subject, values in result.validation.reduced if verbose else ():
         by_values.setdefault(values, []).append(subject)
-    if len(by_values) > 1 and not verbose:
-        subjects = list(dict(result.validation.reduced))
-        values = max(by_values, key=lambda values: len(by_values[values]))
-        by_values = {f"smaller values than usual, such as {values}": subjects}
     for values, subjects in by_values.items():
-        yield f"z3 validated the encoding of {_count(subjects)} only with {values}{_listing(subjects, verbose=verbose)}"
+        yield f"z3 validated the encoding of {_count(subjects)} only with {values}{_listing(subjects, verbose=True)}"
     if result.uncompared:
         yield f"Validation could not compare {join_names(result.uncompared)} with Python"
     if verbose and (reach := result.validation.second_induction) is not None:

@@ -33,7 +33,7 @@ BY_WEIGHT = (
     EvidenceKind.VIOLATED,
 )
 """The kinds of evidence on a property. A violation outweighs everything else."""
-REDELIVERY = "redelivery, and no loss but by explicit steps"
+REDELIVERY = "that messages keep arriving unless a step loses them"
 MAX_OPTIONS_WIDTH = 40
 """The width up to which a proof's Boolean and enum parameters are part of its verdict."""
 
@@ -104,7 +104,7 @@ class PropertyEvidence:
         if not engines:
             return []
         is_general = len(engines) == len({outcome.proof is None for outcome, _ in self.findings})
-        return [REDELIVERY if is_general else f"{REDELIVERY}, in the {min(engines)}"]
+        return [REDELIVERY if is_general else f"{REDELIVERY} (in the {min(engines)})"]
 
     def describe(self) -> str:
         """Return the strongest verdict with its scope: `proved for any size; searched on 2 to 4 servers`."""
@@ -114,7 +114,7 @@ class PropertyEvidence:
             return f"violated with {format_parameters(shown)}" if shown else "violated"
         parts = []
         if self._proofs:
-            parts.append(self._describe_proofs())
+            parts.append(self.describe_proofs())
         elif self._is_lost:
             parts.append("not proved")
         if searches := self._with(EvidenceKind.SEARCHED):
@@ -142,14 +142,23 @@ class PropertyEvidence:
         options = [{name: scope.fixed[name] for name in defaults} for scope in self._proofs if scope.free]
         return "" if defaults in options else list_configurations(options, self.model)
 
-    def _describe_proofs(self) -> str:
+    @property
+    def _condition(self) -> str:
+        """The `_options` in the words of a parameter's `doc`, if they are a single Boolean that has one."""
+        for name, doc in self.model.boolean_docs.items():
+            for value, conjunction in ((False, "unless"), (True, "only if")):
+                if self._options == f"with {name}={value}":
+                    return f"{conjunction} {doc}"
+        return ""
+
+    def describe_proofs(self) -> str:
         integers = self._proofs[0].integers
         if not integers.free:
             words = [describe_configurations([scope.fixed for scope in self._proofs], self.model)]
         else:
             words = [_describe_any_size(integers) if integers.is_any_size else format_full_scope(integers)]
             options = self._options if len(self._options) <= MAX_OPTIONS_WIDTH else ""
-            words += ["and" if options and integers.fixed else "", options]
+            words += [self._condition] if self._condition else ["and" if options and integers.fixed else "", options]
         is_weaker = self._is_lost and not integers.is_any_size
         failures = {kind for scope in self._proofs for kind in scope.possible_failures}
         limits = self._free_limits() if integers.is_any_size else []
@@ -157,6 +166,16 @@ class PropertyEvidence:
             words.insert(1, f"and any {join_names(limits)}")
         caveats = format_proof_caveats(failures, is_bounded=any(scope.bounds for scope in self._proofs))
         return " ".join(filter(None, ["proved only" if is_weaker else "proved", *words])) + caveats
+
+    @property
+    def narrower_options(self) -> list[str]:
+        """The Boolean and enum parameters that the searches vary, and that the proofs cover only at the default."""
+        return [
+            f"{name}={default}"
+            for name, default in self.model.defaults.items()
+            if any(values.get(name) != default for values in self.searched)
+            if all(scope.fixed.get(name) == default for scope in self._proofs)
+        ]
 
     def _free_limits(self) -> list[str]:
         """Return the parameters in the bounds of the general proofs, if those cover every value of every bound."""
@@ -197,9 +216,12 @@ class PropertyEvidence:
 
     def unstated_configurations(self) -> list[Configuration]:
         """Return the searched configurations, unless the verdict lists them in full."""
-        configurations = [claim.scope.fixed for claim in self._with(EvidenceKind.SEARCHED)]
-        is_stated = not configurations or list_configurations(configurations, self.model) in self.describe()
-        return [] if is_stated or self.strongest is EvidenceKind.VIOLATED else configurations
+        is_stated = not self.searched or list_configurations(self.searched, self.model) in self.describe()
+        return [] if is_stated or self.strongest is EvidenceKind.VIOLATED else self.searched
+
+    @property
+    def searched(self) -> list[Configuration]:
+        return [claim.scope.fixed for claim in self._with(EvidenceKind.SEARCHED)]
 
     def _describe_no_evidence(self) -> str:
         if any(claim.can_fail for claim in self.claims):

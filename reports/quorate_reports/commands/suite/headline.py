@@ -120,10 +120,10 @@ def _basis(result: SuiteResult) -> str:
     """Say how many of the summary's properties are proved for any size."""
     evidence = [item for item in listed_evidence(result.suites, result.outcomes) if item.strongest.is_passing]
     others = [item for item in evidence if not item.is_proved_for_any_size]
-    special = sum(item.is_proved_for_any_size and not item.is_proved_generally for item in evidence)
-    caveat = f" ({special} of them only with non-default options)" if special else ""
+    is_restricted = any(item.is_proved_for_any_size and not item.is_proved_generally for item in evidence)
+    caveat = ", with exceptions" if is_restricted else ""
     if not others:
-        return f"; {'all properties ' if special else ''}proved for any size{caveat}" if evidence else ""
+        return f"; proved for any size{caveat}" if evidence else ""
     verb = "searched" if all(item.strongest is EvidenceKind.SEARCHED for item in others) else "checked"
     if proved := len(evidence) - len(others):
         return f"; {proved} of {len(evidence)} properties proved for any size{caveat}, the rest only {verb}"

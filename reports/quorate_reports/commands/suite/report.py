@@ -16,7 +16,6 @@ from quorate.analyses.suite.outcome import CheckOutcome, outcome_exit_code
 from quorate.analyses.suite.result import SuiteResult
 from quorate.analyses.suite.vacuity import VacuousInvariant
 from quorate.data.nouns import pluralize
-from quorate.data.reasons.advice import BigChecksSkipped, describe_note
 from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate_reports.commands.prove.assumptions import failure_lines, obstacle_lines, proof_remarks
 from quorate_reports.commands.prove.validation import describe_mistranslation
@@ -79,12 +78,14 @@ class SuiteReport:
     def summary(self) -> RunSummary:
         return summarize(self.result.suites, self.outcomes, self.result.vacuous or ())
 
+    @property
+    def short_summary(self) -> RunSummary:
+        return summarize(self.result.suites, self.outcomes, self.result.vacuous or (), is_short=True)
+
     def notes(self, *, verbose: bool = False) -> list[str]:
         result = self.result
         notes = [*result.notes, *(() if result.base is None else result.base.notes)]
         notes += dict.fromkeys(line for outcome in self.outcomes for line in _proof_notes(outcome, verbose=verbose))
-        if result.left_out:
-            notes.append(describe_note(BigChecksSkipped(result.left_out)))
         if result.is_partial:
             selected = sum(outcome.check_to_add is None for outcome in self.outcomes)
             total = sum(len(suite.checks) for suite in result.suites)
@@ -256,5 +257,5 @@ def count_checks(report: SuiteReport) -> str:
     if report.result.stale:
         parts.append(f"{pluralize(len(report.result.stale), 'stale check')} in the baseline")
     if report.result.left_out:
-        parts.append(f"{pluralize(report.result.left_out, 'big check')} skipped")
+        parts.append(f"{pluralize(report.result.left_out, 'big check')} skipped (--all runs them)")
     return "; ".join([*parts, format_duration(report.result.seconds)])

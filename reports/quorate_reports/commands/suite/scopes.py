@@ -85,6 +85,8 @@ def _describe_grid(grid: Grid, model: ModelFacts) -> str:
         if name == model.nodes and values != {1}:
             noun = counted_nodes(name) if len(name) > 1 else ""
             nodes = f"on {_format_values(values)} {noun or 'nodes'}"
+        elif len(values) == model.choice_counts.get(name) and len(values) > 2:
+            settings.append(f"every {name}")
         elif values != {model.defaults.get(name)}:
             settings.append(f"{name}={_format_values(values)}")
     return f"{nodes} with {', '.join(settings)}".lstrip() if settings else nodes

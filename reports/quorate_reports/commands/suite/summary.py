@@ -18,8 +18,9 @@ from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
 from quorate.data.proof_scope import ScopeLimit
 from quorate.data.trace import TEMPORAL_KINDS, violation_name
+from quorate_reports.commands.suite.blocks import SummaryBlock, fits_one_block, summary_block
 from quorate_reports.commands.suite.evidence import BY_WEIGHT, PropertyEvidence
-from quorate_reports.commands.suite.scopes import describe_largest
+from quorate_reports.commands.suite.scopes import Configuration, describe_largest
 from quorate_reports.text.proof_scope import format_limits
 from quorate_reports.text.properties import LIVENESS_KINDS
 from quorate_reports.text.values import printable
@@ -51,6 +52,7 @@ class RunSummary:
     remarks: tuple[str, ...]
     limits: Mapping[str, tuple[ScopeLimit, ...]] = field(default_factory=dict)
     """For each model, the limits that no parameter changes, which apply to all its rows."""
+    blocks: tuple[SummaryBlock, ...] = ()
 
     def limit_lines(self, width: int | None = None) -> list[str]:
         """Return a line for each group of models with the same limits. A `width` cuts it as `format_limits` does."""
@@ -62,10 +64,18 @@ class RunSummary:
 
 
 def summarize(
-    suites: Sequence[Suite], outcomes: Sequence[CheckOutcome], vacuous: Sequence[VacuousInvariant] = ()
+    suites: Sequence[Suite],
+    outcomes: Sequence[CheckOutcome],
+    vacuous: Sequence[VacuousInvariant] = (),
+    *,
+    is_short: bool = False,
 ) -> RunSummary:
-    """Summarize a run. Verdicts and scopes come from the claims alone; a suite's notes only add to them."""
+    """Summarize a run. Verdicts and scopes come from the claims alone; a suite's notes only add to them.
+
+    If `is_short`, a block replaces the rows of each model that fits one.
+    """
     rows: list[SummaryRow] = []
+    blocks: list[SummaryBlock] = []
     remarks = []
     searched: list[str] = []
     listed: list[PropertyEvidence] = []
@@ -73,9 +83,22 @@ def summarize(
         own = _outcomes_of(suite, outcomes)
         correct = [outcome for outcome in own if outcome.check.verdict != "violated"]
         evidence = _collect_evidence(correct)
-        rows += _rows(evidence)
         listed += evidence
-        searched += _searched_bounds(evidence)
+        topics = _not_checked(correct)
+        labels = _model_labels(evidence)
+        in_rows: list[PropertyEvidence] = []
+        for identity, label in labels.items():
+            of_model = [item for item in sorted(evidence, key=_highlight_order) if item.model.lineage[0] == identity]
+            if is_short and fits_one_block(of_model, evidence):
+                # The topics belong to the suite, so only its sole model can list them.
+                omitted, topics = (topics, []) if len(labels) == 1 else ([], topics)
+                largest = _largest([values for item in of_model for values in item.searched], of_model[0].model)
+                blocks.append(summary_block(label, of_model, largest, omitted))
+            else:
+                in_rows += of_model
+                unstated = [values for item in of_model for values in item.unstated_configurations()]
+                searched += (f"Searched {label} {phrase}" for phrase in _largest(unstated, of_model[0].model))
+        rows += _rows([item for item in evidence if any(item is other for other in in_rows)], labels)
         where = f" in {suite.name}" if len(suites) > 1 else ""
         if invariants := [_describe_vacuous(item) for item in vacuous if item.suite is suite]:
             remarks.append(f"Cannot fail in any configuration{where}: {', '.join(invariants)}")
@@ -85,11 +108,10 @@ def summarize(
             remarks.append(f"Forbidden within the bounds{where}: {', '.join(dict.fromkeys(scenarios))}")
         if waived := dict.fromkeys(rule for check in suite.checks for rule in check.origin.notes.waived):
             remarks.append(f"Waived{where}: {'; '.join(waived)}")
-        if topics := _not_checked(correct):
+        if topics:
             remarks.append(f"Not checked{where}: {', '.join(topics)}")
-    return RunSummary(
-        tuple(rows), tuple(map(printable, [*searched, *remarks, *_count_variants(outcomes)])), _limits(listed)
-    )
+    lines = tuple(map(printable, [*searched, *remarks, *_count_variants(outcomes)]))
+    return RunSummary(tuple(rows), lines, _limits(listed), tuple(blocks))
 
 
 def _outcomes_of(suite: Suite, outcomes: Sequence[CheckOutcome]) -> list[CheckOutcome]:
@@ -105,15 +127,13 @@ def listed_evidence(suites: Sequence[Suite], outcomes: Sequence[CheckOutcome]) -
     return [item for suite in suites for item in _collect_evidence(_outcomes_of(suite, correct))]
 
 
-def _searched_bounds(evidence: Sequence[PropertyEvidence]) -> Iterator[str]:
-    """Yield the largest searches of each model whose rows only summarize them."""
-    for identity, label in _model_labels(evidence).items():
-        own = [item for item in evidence if item.model.lineage[0] == identity]
-        phrases = describe_largest([values for item in own for values in item.unstated_configurations()], own[0].model)
-        shown = phrases if len(phrases) <= MAX_SEARCHED_LINES else phrases[: MAX_SEARCHED_LINES - 1]
-        yield from (f"Searched {label} {phrase}" for phrase in shown)
-        if len(shown) < len(phrases):
-            yield f"Searched {label} in {len(phrases) - len(shown)} more ways, which the suite file lists"
+def _largest(configurations: Sequence[Configuration], model: ModelFacts) -> list[str]:
+    """Describe the largest configurations, and count those that exceed the limit on lines."""
+    phrases = describe_largest(configurations, model)
+    if len(phrases) <= MAX_SEARCHED_LINES:
+        return phrases
+    shown = phrases[: MAX_SEARCHED_LINES - 1]
+    return [*shown, f"in {len(phrases) - len(shown)} more ways, which the suite file lists"]
 
 
 def _limits(evidence: Sequence[PropertyEvidence]) -> dict[str, tuple[ScopeLimit, ...]]:
@@ -165,9 +185,8 @@ def _is_represented_by(evidence: PropertyEvidence, base: PropertyEvidence) -> bo
     return not is_stronger and (evidence.is_settled or not base.is_settled)
 
 
-def _rows(evidence: Sequence[PropertyEvidence]) -> Iterator[SummaryRow]:
+def _rows(evidence: Sequence[PropertyEvidence], labels: Mapping[str, str]) -> Iterator[SummaryRow]:
     """Yield a row per highlighted property. A model's other properties share a row if their verdicts are the same."""
-    labels = _model_labels(evidence)
     groups: dict[tuple[str, str, str, str, tuple[str, ...]], list[PropertyEvidence]] = {}
     for item in sorted(evidence, key=_highlight_order):
         has_own_row = item.name in item.check.origin.highlight or item.strongest is EvidenceKind.VIOLATED
@@ -218,9 +237,9 @@ def _not_checked(outcomes: Sequence[CheckOutcome]) -> list[str]:
     claims = [claim for outcome in outcomes for claim in outcome.claims]
     has_liveness = any(claim.kind in LIVENESS_KINDS and claim.can_fail for claim in claims)
     has_passed = any(claim.evidence.is_passing for claim in claims)
-    topics = ["progress"] if has_passed and not has_liveness else []
-    topics += [topic for outcome in outcomes for topic in outcome.check.origin.notes.not_checked]
-    return list(dict.fromkeys(topics))
+    topics = list(dict.fromkeys(topic for outcome in outcomes for topic in outcome.check.origin.notes.not_checked))
+    is_listed = any(topic.split()[:1] == ["progress"] for topic in topics)
+    return ["progress", *topics] if has_passed and not has_liveness and not is_listed else topics
 
 
 def _describe_vacuous(invariant: VacuousInvariant) -> str:

@@ -14,9 +14,10 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.results import PropertyResult
 from quorate.data.trace import Trace, violation_name
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Vacuous
+from quorate_reports.commands.suite.blocks import SummaryBlock
 from quorate_reports.commands.suite.summary import SummaryRow
 from quorate_reports.text.columns import text_width
-from quorate_reports.text.console import BAD, DIM, GOOD, WARN, TextPage
+from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, WARN, TextPage
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_assumptions, format_duration, format_z3_result, verdict_style
@@ -44,6 +45,13 @@ class SavedViolation(NamedTuple):
 
 def summary_width(page: TextPage) -> int:
     return min(page.width, MAX_SUMMARY_WIDTH) if page.stream.isatty() else MAX_SUMMARY_WIDTH
+
+
+def write_summary_block(page: TextPage, block: SummaryBlock) -> None:
+    page.line((f"{block.subject}: ", BOLD), block.properties, hang=2)
+    width = max(len(label) for label, _ in block.entries) + 1
+    for label, text in block.entries:
+        page.line((_padded(label, width), DIM), (text, GOOD if label == "proved" else ""), indent=2, hang=width)
 
 
 def write_summary_rows(page: TextPage, rows: Sequence[SummaryRow]) -> None:

@@ -29,6 +29,7 @@ from quorate_reports.commands.suite.table import (
     SavedViolation,
     summary_width,
     write_results,
+    write_summary_block,
     write_summary_rows,
     write_violations,
 )
@@ -112,11 +113,17 @@ class SuiteTextWriter:
         # Next to a counterexample, what the other checks found is only noise.
         is_brief = report.result.answer is SuiteAnswer.BROKEN and not self.verbose
         is_brief = is_brief and len(report.summary.rows) > MAX_ROWS_WHEN_BROKEN
-        if rows := [row for row in report.summary.rows if row.style == BAD or not is_brief]:
+        summary = report.summary if self.verbose or is_brief else report.short_summary
+        rows = [row for row in summary.rows if row.style == BAD or not is_brief]
+        for number, block in enumerate(summary.blocks, 1):
+            write_summary_block(page, block)
+            if rows or number < len(summary.blocks):
+                page.blank()
+        if rows:
             write_summary_rows(page, rows)
             page.blank()
-        limits = report.summary.limit_lines(None if self.verbose else page.width)
-        for remark in () if is_brief else (*limits, *report.summary.remarks):
+        limits = summary.limit_lines(None if self.verbose else page.width)
+        for remark in () if is_brief else (*limits, *summary.remarks):
             page.line(remark, wraps=len(remark) > summary_width(page))
 
     def _write_tables(self, report: SuiteReport, violations: Sequence[SavedViolation]) -> None:

@@ -176,7 +176,7 @@ def test_undecided_and_reduced_subjects_are_counted_and_listed(quorate, monkeypa
     assert data["validation"]["reduced"] == [{"subject": "property exclusive", "parameters": "top=1"}]
     brief = quorate("prove", *arguments, "--workers", 1).out
     assert "could not validate the encoding of 1 action (-v" in brief
-    assert "of 1 property only with top=1 (-v" in brief
+    assert "only with top=1" not in brief
     verbose = quorate("prove", *arguments, "--workers", 1, "-v").out
     assert "of 1 action: release" in verbose
     assert "only with top=1: exclusive" in verbose
