@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import ast
 import functools
+import warnings
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from types import FrameType
 from typing import Any, NamedTuple
 
@@ -37,6 +39,7 @@ class StepReplay:
     `visits` lists the statements of the action, and of the helpers that it calls as statements. A helper that computes
     a value is part of the statement that uses the value. Generated code and transactions have no visits.
     `error` is the exception that ended the step, such as that of a false guard. A `body` replaces the action's own.
+    `jump` pairs the index of a visit with the statement that runs in its place, as after a debugger's `jump`.
     """
 
     def __init__(
@@ -47,6 +50,7 @@ class StepReplay:
         before: State,
         stop_at: int | None = None,
         body: Callable[..., None] | None = None,
+        jump: tuple[int, ast.stmt] | None = None,
     ) -> None:
         self.model = model
         self.action = action
@@ -55,11 +59,12 @@ class StepReplay:
         self.visits: list[StatementVisit] = []
         self.error: Exception | None = None
         self._stop_at = stop_at
+        self._jump = jump
         self._current: dict[FrameType, ast.stmt] = {}
         self._statements = functools.cache(_statements_by_line)
         self.view = model._interpreter.begin_step(before, arguments)
-        # A recording discards the step's writes, which a stopped replay must keep.
-        with recording_accesses([self.view] if stop_at is None else []) as self.accesses:
+        # A recording discards the step's writes, which a stopped or diverted replay must keep.
+        with recording_accesses([self.view] if stop_at is None and jump is None else []) as self.accesses:
             self._run(body)
 
     @classmethod
@@ -116,6 +121,10 @@ class StepReplay:
             self.visits.append(StatementVisit(statement, frame, len(self.accesses)))
             if len(self.visits) - 1 == self._stop_at:
                 raise _ReplayStopped
+            if self._jump is not None and len(self.visits) - 1 == self._jump[0]:
+                # Python warns about unbound locals, and refuses some jumps, after which the step runs as usual.
+                with warnings.catch_warnings(action="ignore"), suppress(ValueError):
+                    frame.f_lineno = self._jump[1].lineno  # type: ignore[misc]
         return self._on_line
 
 

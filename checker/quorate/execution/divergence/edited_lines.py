@@ -25,6 +25,8 @@ from quorate.execution.divergence.edited_constants import edited_constants
 from quorate.execution.divergence.edited_declarations import DeclarationPart, declaration_parts, edited_declarations
 from quorate.host.step_polling import call_traced
 from quorate.language.code_analysis.call_graph import tree_nodes
+from quorate.language.code_analysis.members import method_function
+from quorate.language.history.erasure import history_lines
 from quorate.language.model import Model
 from quorate.language.source.locations import is_generated_path, is_quorate_source, name_span, node_span
 from quorate.language.source.parse_cache import parse_file
@@ -82,6 +84,8 @@ def find_edit(
     old, new = _ran_statements(run_old), _ran_statements(run_new)
     kept = slice(-MAX_LINES_PER_VERSION, None) if at_end else slice(MAX_LINES_PER_VERSION)
     differing = [list(_edited_lines(old, new, is_old=True)), list(_edited_lines(new, old, is_old=False))]
+    history = {line for model in models for line in _omitted_history(model)}
+    differing = [[(ran, number) for ran, number in side if (ran.path, number) not in history] for side in differing]
     written = ([(ran, number) for ran, number in side if not ran.is_generated] for side in differing)
     removed, added = (_most_telling(side, () if at_end else reads)[kept] for side in written)
     functions = tuple(ran.function.name for ran, _ in (*removed, *added))
@@ -124,6 +128,13 @@ def last_call_of_generated_code(run: Callable[[], object]) -> Span | None:
     if last is None or called.isdisjoint(getattr(node, "attr", None) for node in ast.walk(last.node)):
         return None
     return node_span(last.node, last.path)
+
+
+def _omitted_history(model: Model) -> Iterator[tuple[str, int]]:
+    """Yield the lines of the history updates that a model skips. A tracer sees the skip as a run of the first line."""
+    for base in () if model._keeps_history else model._declaring_classes():
+        for function in filter(None, map(method_function, vars(base).values())):
+            yield from ((function.__code__.co_filename, number) for number in history_lines(function))
 
 
 def _lines_missing_from(own: Sequence[DeclarationPart], other: Sequence[DeclarationPart]) -> list[tuple[str, int]]:

@@ -133,7 +133,9 @@ class Participants:
         )
         steps = StepData(None, {}, run.start.to_data()), *converted
         model, parameters = type(self._model).__name__, self._model._meta.parameter_values
-        hidden = hidden_variables(self._model)
+        # A budget of 0, such as `losses`, counts nothing, and would contradict a loss that has another cause.
+        unused = (name for name in self._bound_counters if self._model._meta.variables[name].cardinality == 1)
+        hidden = tuple(dict.fromkeys((*hidden_variables(self._model), *unused)))
         if fault is not None and (method := transaction_of(self._model, fault.action)):
             fault = replace(fault, transaction=method, title=with_source_names(self._model, fault.action, fault.title))
         trace = Trace(model, parameters, kind, name, steps, fault, loop, lanes=self.lanes, hidden=hidden)

@@ -30,9 +30,9 @@ def value_lines(
     for path in paths:
         roots = [variable_at(path[0], step) for step in steps]
         text, shown = _describe(roots, path)
-        content = _content(roots[-1], shown)
+        content = cell_content(roots[-1], shown)
         since = steps[-1]
-        while since and _content(variable_at(path[0], since - 1), shown) == content:
+        while since and cell_content(variable_at(path[0], since - 1), shown) == content:
             since -= 1
         lines[text] = max(since, lines.get(text, 0))
     return [ValueLine(*line) for line in lines.items()]
@@ -55,7 +55,7 @@ def cells_along(root: TypedCell, path: StatePath) -> Iterator[TypedCell]:
         cell = next((child for child in cell.children() if child.path == prefix), None)
 
 
-def _content(root: TypedCell, path: StatePath) -> Any:
+def cell_content(root: TypedCell, path: StatePath) -> Any:
     """Return the value at a path, the number of copies of a member, or `...` if the cell does not exist."""
     *_, cell = cells_along(root, path)
     if cell.path == path:
@@ -74,7 +74,7 @@ def _describe(roots: Sequence[TypedCell], path: StatePath) -> tuple[str, StatePa
     name = cell_name(cell)
     is_network = isinstance(cell.kind, NetworkType)
     if cell.path != path and cell.has_members and (is_network or not is_short):
-        return f"{name} {'contains' if _content(roots[-1], path) else 'lacks'} {path[-1]}", path
+        return f"{name} {'contains' if cell_content(roots[-1], path) else 'lacks'} {path[-1]}", path
     if cell.path != path and not is_short and all(isinstance(version.value, SeqValue) for version in versions):
         return f"len({name}) = {_change(len(version.value) for version in versions)}", cell.path
     return f"{name} = {_change(version.members() if is_network else version.value for version in versions)}", cell.path

@@ -17,32 +17,46 @@ from quorate.execution.explanation.return_tracing import MUTABLE_TYPES
 from quorate.execution.expressions.expression_text import SourcePrinter
 from quorate.execution.expressions.expression_values import EvalFailure, show_value, try_eval
 from quorate.execution.state_accesses import Access, WriteAccess
-from quorate.execution.step_replay import StatementVisit, StepReplay, guard_of, last_name
+from quorate.execution.step_replay import StepReplay, guard_of, last_name
 from quorate.language.actions import StepDisabled
 from quorate.language.model import Model
-from quorate.language.types import NodeValue
+from quorate.language.source.parse_cache import parse_file
+from quorate.language.types import ModelFault, NodeValue
 
+EXITS = (ast.Return, ast.Pass, ast.Continue)
 MAX_CONDITIONS = 3
 MAX_CONDITION_CHARS = 200
 PURE_CALLS = frozenset({"len", "min", "max", "sum", "any", "all", "sorted", "get", "values", "items", "count"})
 
 
 def why_no_effect(replay: StepReplay) -> str:
-    """Return the true conditions that made a step return early or skip its last branches, or "" if none did."""
-    visits = replay.visits
-    if replay.error is not None or not visits:
+    """Return the conditions that made a step exit early or skip a branch with an effect, or "" if none did."""
+    if replay.error is not None:
         return ""
-    index = len(visits) - 1
-    match visits[index].statement:
-        case ast.Return() | ast.Pass() | ast.Continue() if index and _may_write(visits[index - 1].statement):
-            # The branch did its work, which happened to change nothing.
-            return ""
-        case ast.Return() | ast.Pass() | ast.Continue():
-            return facts_text(_enclosing_facts(replay, index)[-1:] or _skipped_branches(replay, index - 1))
-        case ast.While(test, [first, *_]) if first.lineno > test.lineno:
-            # A process is busy waiting. A loop on one line has only one visit, even if it ends.
-            return facts_text(_facts(replay, index, test, True))
-    return facts_text(_skipped_branches(replay, index))
+    facts: list[Reason] = []
+    for index, (statement, frame, _) in reversed(list(enumerate(replay.visits))):
+        match statement:
+            case ast.While(test, [first, *_]) if first.lineno > test.lineno and index == len(replay.visits) - 1:
+                # A process is busy waiting. A loop on one line has only one visit, even if it ends.
+                return facts_text(_facts(replay, index, test, True))
+            case ast.If(test, body, orelse):
+                outcome = bool(_truth(test, replay.scope_at(index)))
+                taken = body if outcome else orelse
+                exits = bool(taken) and isinstance(taken[-1], EXITS)
+                if not exits and (outcome or not all(isinstance(part, ast.If) for part in orelse)):
+                    break
+                if _other_branch_has_effect(replay, index, statement, outcome):
+                    facts[:0] = _facts(replay, index, test, outcome, in_full=True)
+                if exits:
+                    break
+            case ast.Expr() if any(visit.frame.f_back is frame for visit in replay.visits[index + 1 : index + 2]):
+                # The statements of a helper have their own visits.
+                continue
+            case _ if not isinstance(statement, (*EXITS, ast.Assign)) or _assigned_attributes(statement):
+                # The step did its work, which happened to change nothing.
+                break
+    # The dispatch on a message's type is no refusal.
+    return facts_text([fact for fact in facts if "isinstance(" not in fact.text][:MAX_CONDITIONS])
 
 
 def false_guard(replay: StepReplay) -> list[Reason]:
@@ -102,28 +116,28 @@ def _fact_line(fact: Reason) -> str:
     return fact.in_short() if re.search(r"(?<![\w.])(\w+) == \1(?![\w.[(])", line) else line
 
 
-def _skipped_branches(replay: StepReplay, last: int) -> list[Reason]:
-    """Explain the consecutive `if` statements up to the visit `last`, none of whose branches had an effect."""
-    facts: list[Reason] = []
-    for index in range(last, -1, -1):
-        statement = replay.visits[index].statement
-        if not isinstance(statement, ast.If) or len(facts) == MAX_CONDITIONS:
-            break
-        if _only_exits(statement):
-            # If the exit shares the line of its test, it has no visit of its own.
-            if index == last and (taken := _facts(replay, index, statement.test, True)):
-                return taken
-        elif skipped := _facts(replay, index, statement.test, False):
-            # The dispatch on a message's type is no refusal.
-            facts[:0] = [fact for fact in skipped if "isinstance(" not in fact.text]
-        else:
-            break
-    return facts
+def _other_branch_has_effect(replay: StepReplay, index: int, branch: ast.If, outcome: bool) -> bool:
+    """Repeat a step with the opposite outcome of one `if`, and return True if it then changes the state or fails."""
+    tree = parse_file(replay.visits[index].frame.f_code.co_filename).tree
+    other = branch.orelse if outcome else branch.body
+    target = other[0] if other else _statement_after(branch, tree)
+    if target is None:
+        return False
+    diverted = StepReplay(replay.model, replay.action, replay.arguments, replay.before, jump=(index, target))
+    if diverted.error is not None:
+        # A condition such as `key in table` protects the statement that fails without it.
+        return isinstance(diverted.error, ModelFault | LookupError)
+    return replay.model._interpreter.make_state(diverted.view._working) != replay.before
 
 
-def _may_write(statement: ast.stmt) -> bool:
-    is_call = isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Call)
-    return bool(_assigned_attributes(statement)) or (is_call and guard_of(statement) is None)
+def _statement_after(statement: ast.AST, tree: ast.AST) -> ast.stmt | None:
+    """Return the statement that runs after an `if`, or None at the end of a function or loop."""
+    for parent in ast.walk(tree):
+        for block in (getattr(parent, "body", None), getattr(parent, "orelse", None)):
+            if isinstance(block, list) and statement in block:
+                outer = _statement_after(parent, tree) if isinstance(parent, ast.If) else None
+                return next(iter(block[block.index(statement) + 1 :]), outer)
+    return None
 
 
 def _only_exits(branch: ast.If) -> bool:
@@ -170,27 +184,32 @@ def _enclosing_facts(replay: StepReplay, index: int) -> list[Reason]:
 
 
 def _facts(
-    replay: StepReplay, index: int, condition: ast.expr, outcome: bool, *, as_written: bool = False
+    replay: StepReplay, index: int, test: ast.expr, outcome: bool, *, as_written: bool = False, in_full: bool = False
 ) -> list[Reason]:
-    """Explain a visit's condition as a true statement, unless `as_written`. Return [] if its value is not `outcome`."""
+    """Explain a visit's condition as a true statement, unless `as_written`. Return [] if its value is not `outcome`.
+
+    With `in_full`, explain every true operand of an `or`, since the outcome would be the same without one of them.
+    """
     # A `finally` block changes the values after the replay has stopped.
     if any(getattr(visit.statement, "finalbody", None) for visit in replay.visits[:index]):
         return []
     env = replay.scope_at(index)
-    if _truth(condition, env) is not outcome:
+    if _truth(test, env) is not outcome:
         return []
     frame = replay.visits[index].frame
     definitions = _current_definitions(replay, index, env)
-    printer = SourcePrinter(frame.f_code.co_filename, _shown_values(replay.visits[: index + 1], env))
+    printer = SourcePrinter(frame.f_code.co_filename, _shown_values(replay, index, env))
     for name, source in definitions.items():
         defined = with_definition(printer, name, source, env)
         printer = replace(defined, names={**defined.names, **printer.names})
     booleans = {name: source for name, source in definitions.items() if isinstance(env[name], bool)}
-    fact = _normalized(condition, booleans, is_negated=not (outcome or as_written))
-    reason = Explainer().explain(fact, env, printer)
+    fact = _normalized(test, booleans, is_negated=not (outcome or as_written))
+    parts = [fact]
+    if in_full and isinstance(fact, ast.BoolOp) and isinstance(fact.op, ast.Or):
+        parts = [operand for operand in fact.values if _truth(operand, env)]
+    reasons, repeated = ([Explainer().explain(part, env, printer) for part in parts] for _ in range(2))
     # A condition with a side effect gives other values each time.
-    is_repeatable = _truth(condition, env) is outcome and Explainer().explain(fact, env, printer) == reason
-    return [reason] if is_repeatable else []
+    return reasons if _truth(test, env) is outcome and reasons == repeated else []
 
 
 def _truth(condition: ast.expr, env: dict[str, Any]) -> bool | None:
@@ -215,10 +234,14 @@ def _normalized(condition: ast.expr, booleans: Mapping[str, ast.expr], *, is_neg
     return ast.copy_location(ast.UnaryOp(ast.Not(), condition), condition) if is_negated else condition
 
 
-def _shown_values(visits: list[StatementVisit], env: dict[str, Any]) -> dict[str, str]:
+def _shown_values(replay: StepReplay, last: int, env: dict[str, Any]) -> dict[str, str]:
     """Return the text that replaces each local that holds a node, and each index such as `m.dst` or `i`."""
+    visits = replay.visits[: last + 1]
     frame = visits[-1].frame
     shown = {name: show_value(env[name]) for name in frame.f_locals if isinstance(env.get(name), NodeValue)}
+    # The `m` of a helper would be mistaken for the message that the step receives.
+    namesakes = {name: show_value(env[name]) for name in replay.arguments if name in env and name in frame.f_locals}
+    shown |= {name: text for name, text in namesakes.items() if text != show_value(replay.arguments[name])}
     nodes = (node for visit in visits if visit.frame is frame for node in ast.walk(visit.statement))
     for index in (node.slice for node in nodes if isinstance(node, ast.Subscript)):
         match index:
