@@ -16,6 +16,7 @@ from quorate import (
     eventually,
     invariant,
     receive,
+    recoverable,
     require,
 )
 from quorate.execution.divergence.compare import OldVersion, with_divergence
@@ -116,6 +117,15 @@ class SkipsDisabledBranch(Inbox):
             self.count += 1
 
 
+class AvoidsEndlessLoop(Inbox):
+    def handle(self, m):
+        if m.term == 0:
+            return
+        total = 0
+        while total < 2:
+            total += m.term
+
+
 class SkipsHistory(Inbox):
     accepted = History(Int(0, 1, init=0))
 
@@ -133,6 +143,7 @@ REASONS = {
     ReturnsFromNestedBranch: "m.term < term (0 < 1)",
     ProtectsStatement: "count <= 0 (it is 0)",
     SkipsDisabledBranch: "",
+    AvoidsEndlessLoop: "m.term == 0",
     SkipsHistory: "",
 }
 
@@ -180,6 +191,22 @@ class Idle(NeverWorks):
 def test_missing_step_that_cannot_help_is_not_named():
     assert "continued with work()" in compare(Chores, Idle).summary
     assert not compare(NeverWorks, Idle).names_a_step
+
+
+def test_missing_step_of_a_recoverable_property_helps():
+    class Recovers(Chores):
+        @recoverable
+        def finishes(self):
+            return self.is_done
+
+    class Stuck(Recovers):
+        def tidy(self):
+            require(self.is_done)
+
+        def work(self):
+            require(self.is_done)
+
+    assert "continued with work()" in compare(Recovers, Stuck).summary
 
 
 class Counter(Model):

@@ -18,7 +18,9 @@ from quorate.execution.expressions.expression_text import SourcePrinter
 from quorate.execution.expressions.expression_values import EvalFailure, show_value, try_eval
 from quorate.execution.state_accesses import Access, WriteAccess
 from quorate.execution.step_replay import StepReplay, guard_of, last_name
+from quorate.host.step_polling import StepBudget
 from quorate.language.actions import StepDisabled
+from quorate.language.code_analysis.call_graph import tree_nodes
 from quorate.language.model import Model
 from quorate.language.source.parse_cache import parse_file
 from quorate.language.types import ModelFault, NodeValue
@@ -121,18 +123,20 @@ def _other_branch_has_effect(replay: StepReplay, index: int, branch: ast.If, out
     tree = parse_file(replay.visits[index].frame.f_code.co_filename).tree
     other = branch.orelse if outcome else branch.body
     target = other[0] if other else _statement_after(branch, tree)
-    if target is None:
-        return False
-    diverted = StepReplay(replay.model, replay.action, replay.arguments, replay.before, jump=(index, target))
-    if diverted.error is not None:
-        # A condition such as `key in table` protects the statement that fails without it.
-        return isinstance(diverted.error, ModelFault | LookupError)
-    return replay.model._interpreter.make_state(diverted.view._working) != replay.before
+    # Without its condition, the code may never return.
+    with StepBudget():
+        if target is not None:
+            diverted = StepReplay(replay.model, replay.action, replay.arguments, replay.before, jump=(index, target))
+            if diverted.error is None:
+                return replay.model._interpreter.make_state(diverted.view._working) != replay.before
+            # A condition such as `key in table` protects the statement that fails without it.
+            return isinstance(diverted.error, ModelFault | LookupError)
+    return False
 
 
 def _statement_after(statement: ast.AST, tree: ast.AST) -> ast.stmt | None:
     """Return the statement that runs after an `if`, or None at the end of a function or loop."""
-    for parent in ast.walk(tree):
+    for parent in tree_nodes(tree):
         for block in (getattr(parent, "body", None), getattr(parent, "orelse", None)):
             if isinstance(block, list) and statement in block:
                 outer = _statement_after(parent, tree) if isinstance(parent, ast.If) else None
