@@ -9,6 +9,7 @@ from quorate.data.errors import UsageError, did_you_mean
 from quorate.data.lenient_parsing import normalize_name
 from quorate.data.quantities import parse_bytes, parse_count, parse_seconds
 from quorate.language.loading.fault_budgets import FaultBudgets, parse_faults
+from quorate.language.network_options import KEYWORDS
 
 SAMPLED = "sampled"
 """The verdict of a simulation that took all its walks without a violation."""
@@ -123,7 +124,7 @@ def _parse_parameters(value: Any, _: str) -> Mapping[str, str] | None:
         return None
     settings: dict[str, Any] = {}
     for name, setting in value.items():
-        if isinstance(setting, dict) and setting:
+        if isinstance(setting, dict) and setting and setting.keys() <= set(KEYWORDS):
             # TOML reads `net.late = 1` as a nested table.
             settings |= {f"{normalize_name(name)}.{keyword}": option for keyword, option in setting.items()}
         else:
