@@ -38,6 +38,7 @@ class StepView:
     closes_lasso: bool = False
     next: NextStepMenu | None = None
     has_title: bool = False
+    source_line: str = ""
 
 
 @dataclass(frozen=True)
@@ -134,7 +135,8 @@ def _build_step_views(trace: Trace, explorer: ModelExplorer | None, view: StateV
         is_violation = mark == "bad" and trace.kind != "deadlock"
         next_steps = explorer.next((), states[index]) if explorer is not None and states and not is_violation else None
         tables, has_title = build_state_tables(trace.shown(index), before), bool(step.title)
-        views.append(StepView(label, changes, tables, mark, closes, next_steps, has_title))
+        source_line = printable(trace.source_lines.get(step.action or "", ""))
+        views.append(StepView(label, changes, tables, mark, closes, next_steps, has_title, source_line))
     failing = trace.failing()
     if failing is not None:
         views.append(StepView(format_step(failing), (), (), "bad"))

@@ -298,7 +298,8 @@ def test_interrupted_sweep_skips_remaining_points(quorate, models, monkeypatch, 
 def test_counterexample_is_saved_and_can_be_shown(quorate, models):
     outcome = quorate("check", f"{models}:Unsafe")
     saved = Path("quorate-out/counters-Unsafe/small.trace.json")
-    assert outcome.out.splitlines()[-1].endswith(":  quorate show")
+    commands = [line.partition(":  ")[2] for line in outcome.out.splitlines()[-2:]]
+    assert commands == ["quorate show", "quorate show -o report.html"]
     assert "quorate mend" not in outcome.out
     trace = read_trace(saved)
     assert [step.state for step in trace.steps] == [{"x": 0}, {"x": 1}, {"x": 2}]

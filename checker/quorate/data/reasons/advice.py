@@ -14,6 +14,7 @@ from quorate.data.reasons.size_advice import GUIDE
 CommandGoal: TypeAlias = Literal[
     "show", "check point", "explore", "resume", "use disk", "simulate", "simulate along", "simulate longer",
     "check along", "raise bound", "enlarge", "check liveness", "run suite", "run suite with liveness", "reduce",
+    "write html",
 ]  # fmt: skip
 
 
@@ -29,6 +30,8 @@ def command_label(suggestion: SuggestedCommand) -> str:
     match suggestion.goal:
         case "show":
             return "View as a diagram"
+        case "write html":
+            return "Write an HTML report"
         case "check point":
             return "Show a counterexample"
         case "explore":

@@ -40,6 +40,7 @@ from quorate.execution.trace_building.message_effects import (
 )
 from quorate.execution.trace_building.node_roles import addressed_types, is_data, participant_types
 from quorate.execution.trace_building.select_conditions import select_condition
+from quorate.execution.trace_building.source_lines import source_lines
 from quorate.execution.trace_building.step_causes.blocked_steps import blocked_steps
 from quorate.execution.trace_building.step_causes.branches import facts_text, false_guard, why_no_effect
 from quorate.execution.trace_building.step_causes.last_step import with_assertion_cause, with_flag_cause
@@ -140,6 +141,7 @@ class Participants:
         parties = tuple(self._node_name(kind.unrank(0)) for kind in self._types if kind.is_party)
         trace = replace(trace, parties=parties, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
         trace = replace(trace, tagged_records=tagged_record_variables(self._model))
+        trace = replace(trace, source_lines=source_lines(trace, self._model))
         with AbortableStep():
             if loop is not None or kind == "deadlock":
                 trace = replace(trace, unhandled=tuple(self._unhandled(run.states, loop)))

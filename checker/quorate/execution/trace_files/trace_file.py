@@ -38,6 +38,7 @@ def trace_to_data(trace: Trace) -> dict[str, Any]:
         "model": trace.model,
         "parameters": dict(trace.parameters),
         **metadata_to_data(trace),
+        **({"source_lines": dict(trace.source_lines)} if trace.source_lines else {}),
         "loop": trace.loop,
         "steps": [_step_to_data(step) for step in trace.steps],
     }
@@ -106,11 +107,14 @@ def _parse_trace(data: Mapping[str, Any]) -> Trace:
     loop = read_field(data, "loop", int, optional=True)
     if loop is not None and not 0 <= loop < len(steps):
         raise ValueError(f"its loop starts at steps[{loop}], but it has {len(steps)} steps")
+    source_lines = read_field(data, "source_lines", dict, optional=True) or {}
+    _require_strings(list(source_lines.values()), "source_lines")
     return Trace(
         model=read_field(data, "model", str),
         parameters=_read_values(data, "parameters"),
         steps=steps,
         loop=loop,
+        source_lines=source_lines,
         **metadata_from_data(data),
     )
 

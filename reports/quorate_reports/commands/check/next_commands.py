@@ -62,7 +62,9 @@ def suggest_next_steps(
     params = _nondefault_parameters(model)
     match result.verdict:
         case Violated():
-            return suggest_show(files)
+            shows = suggest_show(files)
+            pages = [SuggestedCommand("write html", f"{show.command} -o report.html") for show in shows]
+            return shows if options.report else [*shows, *pages]
         case Vacuous(why=NothingCanFail()):
             can_enlarge = any(prop.cannot_fail and prop.cannot_fail.unless for prop in result.properties)
             return _suggest_larger_check(model, result, options) if can_enlarge else []

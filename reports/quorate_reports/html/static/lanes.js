@@ -6,7 +6,7 @@ function pinLaneNames() {
     const names = (figure.firstElementChild?.shadowRoot ?? figure).querySelector(".lane-names");
     const matrix = names?.parentNode.getScreenCTM();
     if (!matrix || !figure.offsetParent) continue;
-    const controls = figure.parentElement.querySelector(".split:not(.two-columns) .controls");
+    const controls = figure.closest(".trace")?.querySelector(".controls");
     const edge = Math.max(0, figure.getBoundingClientRect().top, controls?.getBoundingClientRect().bottom ?? 0);
     const offset = (edge - matrix.f) / matrix.d - Number(names.dataset.top);
     names.setAttribute("transform", `translate(0 ${Math.max(0, Math.min(offset, Number(names.dataset.length)))})`);

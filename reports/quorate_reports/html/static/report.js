@@ -13,6 +13,8 @@ class Stepper {
     this.section = section;
     this.name = section.dataset.trace;
     this.steps = [...section.querySelectorAll(".step")];
+    this.controls = section.querySelector(".controls");
+    this.split = section.querySelector(".split");
     this.slider = section.querySelector("input[type=range]");
     this.output = section.querySelector("output");
     this.status = section.querySelector("[role=status]");
@@ -31,7 +33,8 @@ class Stepper {
 
   // Put the step beside the diagram if both fit, else below it.
   arrange() {
-    const split = this.drawing.parentElement;
+    const { split } = this;
+    split.style.minHeight = "";
     const width = this.drawing.firstElementChild.shadowRoot?.querySelector("svg").viewBox.baseVal.width ?? 0;
     split.classList.toggle("two-columns", width * MIN_SCALE_BESIDE_STEP + STEP_COLUMN_WIDTH <= split.clientWidth);
   }
@@ -100,6 +103,8 @@ class Stepper {
   }
 
   show(index, updatesUrl) {
+    // If the page became shorter, the browser could scroll it, and the controls with it.
+    if (updatesUrl) this.split.style.minHeight = `${this.split.offsetHeight}px`;
     this.index = Math.max(0, Math.min(index, this.steps.length - 1));
     this.steps.forEach((step, number) => { step.hidden = number !== this.index; });
     const round = this.rounds ? `, iteration ${this.rounds + 1}` : "";
@@ -142,7 +147,7 @@ class Stepper {
   // Scroll the current step's row into view, unless the reader has moved on to the state below the diagram.
   reveal() {
     this.section.querySelector(".sequence")?.setAttribute("open", "");
-    const split = this.drawing.parentElement;
+    const { split, controls } = this;
     split.classList.add("stepping");
     split.style.setProperty("--step-height", `${this.steps[0].parentElement.offsetHeight}px`);
     const row = this.currentRow();
@@ -150,8 +155,12 @@ class Stepper {
     const { top, bottom } = row.getBoundingClientRect();
     const margin = 104; // more than the height of the sticky controls and lane names
     const limit = innerHeight * (split.matches(".two-columns") ? 0.95 : 0.6); // above the sticky step
+    const before = { isInUse: controls.matches(":hover, :active"), top: controls.getBoundingClientRect().top, scrollY };
     if (top < margin) scrollBy({ top: top - margin, behavior: "instant" });
     else if (bottom > limit) scrollBy({ top: Math.min(bottom - limit, top - margin), behavior: "instant" });
+    // The controls must stay under the pointer. Scrolling moves them unless they stick to the top of the window.
+    const haveMoved = Math.abs(controls.getBoundingClientRect().top - before.top) > 1;
+    if (before.isInUse && haveMoved) scrollTo({ top: before.scrollY, behavior: "instant" });
   }
 
   filter() {
@@ -204,7 +213,8 @@ function followUrlFragment() {
 }
 
 function onKey(event) {
-  if (!active || event.altKey || event.ctrlKey || event.metaKey || event.target.closest("input, textarea, select")) return;
+  const usesArrows = event.target.closest("input:not([type=checkbox]), textarea, select");
+  if (!active || event.altKey || event.ctrlKey || event.metaKey || usesArrows) return;
   if (event.key === "ArrowRight") active.next();
   else if (event.key === "ArrowLeft") active.previous();
   else return;

@@ -43,5 +43,5 @@ def test_node_count_override_appears_in_suggested_commands(quorate, tmp_path, op
     (tmp_path / "crew.py").write_text(MODEL)
     outcome = quorate("check", "crew.py", "--no-z3", "-p", *options)
     assert outcome.code == code
-    # After a violation the only suggestion is `quorate show`, which takes the parameters from the trace.
+    # After a violation every suggestion is `quorate show`, which takes the parameters from the trace.
     assert f"{'with' if code == Exit.SAFETY else '-p'} {options[0]}" in outcome.out

@@ -2,7 +2,9 @@
 
 import json
 import re
+import shlex
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 from playwright.sync_api import expect
@@ -13,6 +15,7 @@ from quorate.data.verdict import Violated
 from quorate_reports.commands.check.html import check_to_html
 
 PHONE = {"width": 390, "height": 844}
+SHORT_PHONE = {"width": 390, "height": 720}
 DESK = {"width": 1280, "height": 900}
 LAST = 3
 # Playwright can neither disable scripts nor emulate media in an unpatched Firefox.
@@ -290,3 +293,107 @@ def test_lane_names_stay_in_view_while_the_page_scrolls(visit, report):
     page.evaluate("top => scrollBy({top, behavior: 'instant'})", names.bounding_box()["y"] + 60)
     expect(names).to_have_attribute("transform", re.compile(r"translate\(0 [1-9]"))
     assert -1 <= names.bounding_box()["y"] < 60
+
+
+def checked(quorate, *arguments):
+    """Return the URL of the report of a check that finds a violation."""
+    outcome = quorate("check", *arguments, "--report", "checked.html")
+    assert outcome.out.startswith("✗"), outcome
+    assert "-o report.html" not in outcome.out
+    return Path("checked.html").resolve().as_uri()
+
+
+@pytest.mark.slow
+def test_phone_shows_a_lost_message_and_where_the_run_stays(visit, quorate):
+    page = visit(checked(quorate, "gossip-paper:NeverRetries"), viewport=SHORT_PHONE)
+    entries = page.locator(".first .timeline li.entry")
+    loss = entries.filter(has_text="lose_network")
+    expect(loss).to_be_visible()
+    expect(loss).to_have_text(re.compile(r"^\s*\d+\s*lose_network\s+✗ Request\(.*\) to s2 is lost\s*$"))
+    expect(entries.filter(has_text=f"(lost in step {loss.get_attribute('data-entry')})")).to_have_count(1)
+    expect(entries.filter(has_text="stays here forever")).to_have_count(1)
+    expect(entries.last).to_contain_text("stays here forever")
+
+
+@pytest.mark.slow
+def test_phone_shows_the_whole_reason_and_then_the_failing_panel(visit, quorate):
+    page = visit(checked(quorate, "raft-paper:TruncatesWithoutConflict"), viewport=SHORT_PHONE)
+    context = page.locator(".context")
+    assert context.evaluate("e => e.scrollHeight - e.clientHeight") == 0
+    expect(context).to_be_in_viewport(ratio=1)
+    *earlier, failing = page.locator(".first .overview svg").all()
+    expect(failing).to_contain_text("after step 11")
+    expect(failing).to_be_in_viewport(ratio=0.5)
+    tops = [part.bounding_box()["y"] for part in (context, failing, page.locator(".first .edit"), *earlier)]
+    assert tops == sorted(tops)
+    assert page.evaluate("document.documentElement.scrollWidth") <= SHORT_PHONE["width"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("size", "lanes"), [(DESK, 2), (DESK, 9), (PHONE, 2)])
+@pytest.mark.parametrize("is_scrolled", [False, True])
+def test_buttons_stay_under_the_pointer(visit, tmp_path, violated, trace, size, lanes, is_scrolled):
+    page = visit(long_report(tmp_path, violated, trace, lanes), viewport=size)
+    page.locator(".sequence > summary").click()
+    target = page.locator(".tools" if is_scrolled else ".controls")
+    target.evaluate("e => e.scrollIntoView({block: 'center', behavior: 'instant'})")
+    click_in_place(page, "Previous step", [39, 38, 37, 36])
+    click_in_place(page, "Next step", [37, 38, 39, 40])
+
+
+@pytest.mark.slow
+def test_buttons_stay_under_the_pointer_when_the_step_gets_shorter(visit, tmp_path, violated, trace):
+    steps = [StepData("add", {}, {"seen": {"#set": [f"value {n}" * 9 for n in range(3 * k)]}}) for k in range(5)]
+    growing = replace(trace, steps=(replace(steps[0], action=None), *steps[1:]))
+    page = visit(saved(tmp_path, replace(violated, verdict=Violated(growing), properties=())), viewport=DESK)
+    page.locator(".controls").evaluate("e => scrollBy({top: e.getBoundingClientRect().top - 30, behavior: 'instant'})")
+    assert page.evaluate("scrollY") > 0
+    click_in_place(page, "Previous step", [3, 2, 1, 0])
+
+
+def click_in_place(page, name, expected_steps):
+    box = page.get_by_role("button", name=name).bounding_box()
+    for number in expected_steps:
+        page.mouse.click(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
+        expect(page.locator(f'.step[data-index="{number}"]')).to_be_visible()
+        assert page.get_by_role("button", name=name).bounding_box() == pytest.approx(box, abs=1)
+
+
+@pytest.mark.slow
+def test_check_names_the_command_for_a_page_with_source_lines(visit, quorate, models):
+    command = quorate("check", f"{Path(models).resolve()}:Unsafe").out.splitlines()[-1].partition(":  ")[2]
+    program, *arguments = shlex.split(command)
+    assert (program, quorate(*arguments).code) == ("quorate", 0)
+    page = visit(Path(arguments[-1]).resolve().as_uri())
+    number = Path(models).read_text().splitlines().index("    def count(self):") + 1
+    for _ in range(2):
+        expect(page.locator(".source:visible")).to_have_text(f"def count(self): (counters.py:{number})")
+        page.keyboard.press("ArrowLeft")
+    expect(page.locator(".source:visible")).to_have_count(0)
+
+
+# Playwright cannot emulate media in an unpatched Firefox, so this swaps the two media types in the style sheet.
+APPLY_PRINT_STYLES = """() => {
+  for (const { media } of document.styleSheets[0].cssRules) {
+    if (media?.mediaText === "print") media.mediaText = "all";
+    else if (media?.mediaText.startsWith("screen")) media.mediaText = "not all";
+  }
+}"""
+
+
+@pytest.mark.slow
+def test_print_has_every_step_of_a_trace_with_an_overview(visit, tmp_path, violated, trace):
+    page = visit(long_report(tmp_path, violated, trace, 2), viewport=DESK)
+    expect(page.locator(".overview")).to_be_visible()
+    assert shown(page) == []
+    page.evaluate(APPLY_PRINT_STYLES)
+    assert page.locator("li.step").evaluate_all("steps => steps.map((e) => e.checkVisibility())") == [True] * 41
+    assert page.locator(".stepper").evaluate("e => e.scrollHeight - e.clientHeight") == 0
+
+
+@pytest.mark.slow
+def test_arrow_keys_step_after_a_click_on_the_checkbox(visit, report):
+    page = visit(report)
+    page.get_by_role("checkbox", name="changed only").check()
+    page.keyboard.press("ArrowLeft")
+    assert shown(page) == [LAST - 1]
