@@ -40,7 +40,6 @@ from quorate.execution.trace_building.message_effects import (
 )
 from quorate.execution.trace_building.node_roles import addressed_types, is_data, participant_types
 from quorate.execution.trace_building.select_conditions import select_condition
-from quorate.execution.trace_building.source_lines import source_lines
 from quorate.execution.trace_building.step_causes.blocked_steps import blocked_steps
 from quorate.execution.trace_building.step_causes.branches import facts_text, false_guard, why_no_effect
 from quorate.execution.trace_building.step_causes.last_step import with_assertion_cause, with_flag_cause
@@ -51,6 +50,7 @@ from quorate.host.step_polling import StepBudget
 from quorate.language.display_hints import hidden_variables, title_in_trace
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
+from quorate.language.source.locations import action_line
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.timers import is_generated_tick
 from quorate.language.transform.duplicating_networks import is_duplicate_delivery
@@ -141,7 +141,9 @@ class Participants:
         parties = tuple(self._node_name(kind.unrank(0)) for kind in self._types if kind.is_party)
         trace = replace(trace, parties=parties, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
         trace = replace(trace, tagged_records=tagged_record_variables(self._model))
-        trace = replace(trace, source_lines=source_lines(trace, self._model))
+        actions = dict.fromkeys(step.action for step in steps if step.action)
+        lines = {action: action_line(type(self._model), action) for action in actions}
+        trace = replace(trace, source_lines={action: line for action, line in lines.items() if line})
         with AbortableStep():
             if loop is not None or kind == "deadlock":
                 trace = replace(trace, unhandled=tuple(self._unhandled(run.states, loop)))

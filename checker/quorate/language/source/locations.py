@@ -82,6 +82,22 @@ def find_declaration(model: type, name: str) -> DeclaringStatement | None:
     return None
 
 
+def action_line(model: type, name: str) -> str:
+    """Return the line at which an action starts, as in `def take(self, w):  (jobs.py:20)`, or "" if it is generated."""
+    # Injected faults wrap an action in a generated subclass, so the user's method may belong to a base class.
+    members = (vars(base).get(name) for base in model.__mro__)
+    codes = (getattr(getattr(member, "body", member), "__code__", None) for member in members)
+    code = next((code for code in codes if code and not is_generated_path(code.co_filename)), None)
+    if code is None or is_library_path(code.co_filename):
+        return ""
+    first = code.co_firstlineno
+    for number, line in enumerate(map(str.strip, linecache.getlines(code.co_filename)[first - 1 :]), first):
+        # A method's code starts at its decorators. A step of a process or transaction starts at a statement.
+        if line.startswith("def ") or (number == first and not line.startswith("@")):
+            return f"{line}  ({Path(code.co_filename).name}:{number})"
+    return ""
+
+
 def assigned_expressions(model: type) -> Iterator[tuple[str, ast.expr]]:
     """Yield (path, right-hand side) for each assignment in a class body and at the top level of its module."""
     path, body = find_class_def(model) or ("", None)
