@@ -51,6 +51,7 @@ from quorate.language.after_step import history_variables
 from quorate.language.display_hints import hidden_variables, title_in_trace
 from quorate.language.model import Model
 from quorate.language.processes.declarations import Process
+from quorate.language.source.locations import action_line
 from quorate.language.state import State, Transition, value_to_data
 from quorate.language.timers import is_generated_tick
 from quorate.language.transform.duplicating_networks import is_duplicate_delivery
@@ -144,6 +145,9 @@ class Participants:
         trace = replace(trace, parties=parties, data_nodes=self._data_nodes(), bound_counters=self._bound_counters)
         trace = replace(trace, tagged_records=tagged_record_variables(self._model))
         trace = replace(trace, history=history_variables(self._model))
+        actions = dict.fromkeys(step.action for step in steps if step.action)
+        lines = {action: action_line(type(self._model), action) for action in actions}
+        trace = replace(trace, source_lines={action: line for action, line in lines.items() if line})
         with AbortableStep():
             if loop is not None or kind == "deadlock":
                 trace = replace(trace, unhandled=tuple(self._unhandled(run.states, loop)))
