@@ -12,8 +12,9 @@ from quorate_reports.diagrams.sequence.lane_values import LaneValue
 from quorate_reports.diagrams.sequence.shapes import ShapeBlock, Stroke, flow, paragraph
 
 GAP, LINE_GAP = 6, 5
-SPARE_LINES = 2
-"""Variables that play no part in the violation are drawn only if they fit into this many lines."""
+MIN_SPARE_LINES = 2
+LINES_PER_PANEL = 12
+"""The lines that the lanes share. A variable that does not decide the verdict is drawn only if it fits into them."""
 POINTER = "△"
 
 
@@ -34,7 +35,7 @@ class ValueGrid:
             key: {name: self._label(value, diagram.lanes[key[1]].name) for name, value in values.items()}
             for key, values in self._values.items()
         }
-        self._places = self._arrange(self._choose_variables())
+        self._places = self._arrange(self._choose_variables(LINES_PER_PANEL // diagram.node_lane_count))
 
     def draw(self, step: int, lane: int) -> ShapeBlock:
         labels = self._labels[step, lane]
@@ -43,12 +44,12 @@ class ValueGrid:
         bottom = max((y + label.height for label, (_, y) in placed), default=0)
         return ShapeBlock(right, bottom, tuple(shape for label, place in placed for shape in label.at(*place)))
 
-    def _choose_variables(self) -> list[str]:
+    def _choose_variables(self, spare_lines: int) -> list[str]:
         def is_essential(value: LaneValue) -> bool:
             return value.is_blamed or value.is_edited or value.kind == "enum"
 
         chosen = [name for name, values in self._by_variable.items() if any(map(is_essential, values))]
-        lines = max(SPARE_LINES, self._line_count(chosen))
+        lines = max(MIN_SPARE_LINES, spare_lines, self._line_count(chosen))
         for name in self._by_variable:
             if name not in chosen and self._line_count([*chosen, name]) <= lines:
                 chosen.append(name)
