@@ -1,4 +1,8 @@
-"""Rejection of an action that changes what an `@after_step` method uses, at a node for which that does not run."""
+"""Rejection of a write that an `@after_step` method would miss (Q620).
+
+The method runs only for the node that takes the step. An action may therefore change the variables that the method
+uses, its `watched` ones, only in that node's entry.
+"""
 
 from __future__ import annotations
 
@@ -26,8 +30,8 @@ def unobserved_write_errors(
                 continue
             name, kind = variables[write.target.variable]
             if name in method.watched and not acting.owns(write, kind):
-                keys = [step[1] for step in write.target.path if isinstance(step, tuple)]
-                places = [site for site in (*keys, getattr(write, "site", ir.NO_SITE)) if site != ir.NO_SITE]
+                key_sites = [step[1] for step in write.target.path if isinstance(step, tuple)]
+                places = [site for site in (*key_sites, getattr(write, "site", ir.NO_SITE)) if site != ir.NO_SITE]
                 span = sites[places[0]].span if places else header
                 yield CompileError("Q620", method.describe_miss(action.name, name), span, UNOBSERVED_HINT)
 

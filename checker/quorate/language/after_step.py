@@ -108,7 +108,9 @@ def _reject_late_writes(model: Any, methods: list[AfterStep]) -> None:
     model_class: type = type(model)
     uses = {method.name: _uses(model_class, model._meta.lookup(method.name)) for method in methods}
     for earlier, later in itertools.combinations(uses, 2):
-        if missed := [name for name in model._meta.variables if name in uses[earlier][0] and name in uses[later][1]]:
+        used, _ = uses[earlier]
+        _, written = uses[later]
+        if missed := [name for name in model._meta.variables if name in used and name in written]:
             message = f"{later} writes {missed[0]} after {earlier} has used it"
             raise error_at(model_class, "Q011", message, later, f"remove its decorator, and call it first in {earlier}")
 
@@ -125,8 +127,8 @@ def _mentions(kind: Type, node_type: NodeType) -> bool:
 
 
 def _followed_by(model: Any, methods: list[AfterStep], action: Action) -> Action:
-    received = action.message is not None
-    if len(action.arg_names) < received or set(action.arg_names[received:]) != action.arguments.keys():
+    message_count = 0 if action.message is None else 1
+    if len(action.arg_names) < message_count or set(action.arg_names[message_count:]) != action.arguments.keys():
         # The compiler reports the signature.
         return action
     bound = tuple(replace(method, node=_acting_node(model, action, method.node_type)) for method in methods)
@@ -136,6 +138,7 @@ def _followed_by(model: Any, methods: list[AfterStep], action: Action) -> Action
 
 
 def _acting_node(model: Any, action: Action, node_type: NodeType) -> tuple[str, ...]:
+    """Return the argument and field that name the node of a step, such as ("m", "dst"), or () if it has none."""
     argument = tuple(name for name in action.arg_names if action.arguments.get(name) == node_type)[:1]
     # A process receives only the messages to its own node.
     if argument and any(isinstance(item, Process) and action.name in item.steps for item in model._declared.values()):

@@ -1,4 +1,8 @@
-"""A real cycle within a component of the local graph, sought in CPython by a scheduler that tries to be fair."""
+"""A search for a real cycle within a component of the local graph, whose nodes are states without their messages.
+
+That graph may have cycles that no run follows, so this takes real steps, in CPython. The scheduler only tries to be
+fair: the caller must check that a lasso is fair and violates the property.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +40,7 @@ def find_cycles(model: Model, stem: list[State], is_inside: Callable[[State], bo
     last_taken: dict[Hashable, int] = {}
     min_length = 1
 
-    def turn_of(step: Transition) -> Hashable:
+    def group_or_call(step: Transition) -> Hashable:
         return next(groups_of_steps(model, [step]), (step.action, *step.arguments.values()))
 
     def is_optional(step: Transition) -> bool:
@@ -50,10 +54,10 @@ def find_cycles(model: Model, stem: list[State], is_inside: Callable[[State], bo
         if not choices:
             return
         step = min(
-            choices, key=lambda step: (step.action in losses, is_optional(step), last_taken.get(turn_of(step), 0))
+            choices, key=lambda step: (step.action in losses, is_optional(step), last_taken.get(group_or_call(step), 0))
         )
         assert step.state is not None
-        last_taken[turn_of(step)] = number
+        last_taken[group_or_call(step)] = number
         states.append(step.state)
         steps.append(step)
         # The first visit gives the longest cycle, which serves the most groups.

@@ -23,7 +23,7 @@ def sort_by_round(
 ) -> WalkFailure:
     """Return the failure with its steps sorted by round, if they then lead to the same state.
 
-    The replay decides that, so the side conditions of rounds need not hold. A step that fails, or that violates a step
+    A replay confirms that, so the steps need not be known to commute. A step that fails, or that violates a step
     invariant, is not part of the path, and stays last.
     """
     if not choose_round_variables(plan) or is_over():

@@ -1,4 +1,8 @@
-"""The text of a shipped model against which a stored search resumes: the current one, or that of its release."""
+"""The choice of the source text against which a stored search resumes.
+
+An upgrade may edit a model that ships with Quorate, which changes the resume key of that model and of its subclasses.
+The search then continues with the earlier release's text, provided that this text reproduces the stored key.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +42,7 @@ def as_stored(model: Model | type[Model], folder: Path) -> Model:
 
 
 def model_to_resume(model: type[Model], folder: Path) -> type[Model]:
-    """Return the model on top of an earlier text if only that has the stored resume key, or else `model` itself.
+    """Return the model as loaded with an earlier text if only that has the stored resume key, or else `model` itself.
 
     Raises UsageError if a user's override could behave differently in the two texts.
     """
@@ -79,7 +83,7 @@ def _has_stored_key(model: type[Model], folder: Path, metadata: dict[str, Any]) 
         make_key = partial(compute_resume_key, build.model, system, chosen, options)
         try:
             SearchDirectory(folder, make_key, CheckpointCodec(system, ()), resume=False).close()
-        except ExistingSearchError:
+        except ExistingSearchError:  # another key raises a plain UsageError
             return True
     return False
 
@@ -100,5 +104,7 @@ def _shipped_methods(model: type[Model]) -> list[FunctionType]:
 
 def _syntax(function: FunctionType) -> tuple[str, ...]:
     tree = function_tree(function)
-    nodes = [] if tree is None else [tree.args, *tree.body[ast.get_docstring(tree) is not None :]]
-    return function.__name__, *map(ast.dump, nodes)
+    if tree is None:
+        return (function.__name__,)
+    statements = tree.body if ast.get_docstring(tree) is None else tree.body[1:]
+    return function.__name__, ast.dump(tree.args), *map(ast.dump, statements)

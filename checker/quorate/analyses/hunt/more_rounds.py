@@ -22,8 +22,8 @@ def plan_more_rounds(
 ) -> list[Values]:
     """Return the parameter values of searches for the properties `names` that go beyond the searches `starts`.
 
-    Each of those gets one more round, except that the one with the most goes last, and to `MAX_ROUNDS` at once. Its
-    search takes the rounds in order anyway.
+    Only the `free` parameters may change. Each maximal start gets one more round. The one with the most rounds goes
+    last, and to `MAX_ROUNDS` at once, since a covering search finishes each round before it begins the next.
     """
     bound = _round_bound(build, free, names)
     if bound is None or not starts:

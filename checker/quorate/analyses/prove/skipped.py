@@ -24,7 +24,7 @@ from quorate.search.options import SearchOptions
 
 
 def search_skipped(result: ProofResult, build: ModelBuild, deadline: Deadline) -> list[PropertyResult]:
-    """Return the results of the skipped properties in the first states at the given parameters."""
+    """Return the results of the skipped properties in a search of few states, at the given parameters."""
     if not result.skipped or isinstance(result.verdict, Violated):
         return []
     build = build.without_history()
@@ -58,7 +58,8 @@ def with_failed_properties(result: ProofResult, searched: list[PropertyResult], 
             return replace(step_failure_result(result.properties, build, item.verdict.trace), skipped=result.skipped)
     # A proof for any size may have steps where the given size has none, so a search without steps shows nothing.
     vacuous = [item for item in searched if isinstance(item.verdict, Vacuous) and not item.verdict.is_nothing]
-    failed = violated or (vacuous if result else [])
+    has_passed = bool(result)
+    failed = violated or (vacuous if has_passed else [])
     if not failed:
         return result
     proof = Proof("violated" if violated else "skipped")

@@ -1,4 +1,8 @@
-"""The rule that a proof is vacuous if no property can fail at any of the parameter values that it covers."""
+"""The rule that a proof is vacuous if no property can fail at any of the parameter values that it covers.
+
+An invariant *cannot fail* if every type-correct state satisfies it, reachable or not. A liveness property cannot fail
+if it never has to wait for its goal. The rule only withdraws a pass, and an undecided query leaves the pass in place.
+"""
 
 from __future__ import annotations
 
@@ -31,19 +35,20 @@ def reject_vacuous_proof(
     items = {item.name: item for item in searched if not isinstance(item.verdict, Inconclusive)}
     for item in result.properties:
         # At fixed sizes, the test of `check` also finds the parameters at which the invariant could fail.
-        is_trivial = item.proof is not None and item.proof.status == "trivial" and (_free(item) or item.proof.for_any)
+        proof = item.proof
+        is_trivial = proof is not None and proof.status == "trivial" and (_free_sizes(item) or proof.for_any)
         items[item.name] = replace(item, cannot_fail=CannotFail()) if is_trivial else item
     for outcome in result.liveness:
         if outcome.is_goal or isinstance(outcome.verdict, Proved):
-            if (idle := _as_vacuous(outcome, result, build.without_history())) is None:
+            if (vacuous_item := _as_vacuous(outcome, result, build.without_history())) is None:
                 return result
-            items[outcome.name] = idle
+            items[outcome.name] = vacuous_item
     if any(isinstance(item.verdict, Inconclusive) for item in items.values()):
         return result
     vacuous = find_all_vacuous(build, list(items.values()), interrupted)
     if isinstance(vacuous, Inconclusive):
         return replace(result, verdict=vacuous)
-    if vacuous is None or not all(_is_valid_at_any_size(item, build) for item in vacuous if _free(item)):
+    if vacuous is None or not all(_is_valid_at_any_size(item, build) for item in vacuous if _free_sizes(item)):
         return result
     properties = PropertyResults(
         replace(item, cannot_fail=vacuous[item.name].cannot_fail) for item in result.properties
@@ -51,7 +56,7 @@ def reject_vacuous_proof(
     return replace(result, properties=properties, verdict=vacuous_verdict(vacuous))
 
 
-def _free(item: PropertyResult) -> tuple[str, ...]:
+def _free_sizes(item: PropertyResult) -> tuple[str, ...]:
     return () if item.proof is None else item.proof.scope.names
 
 
@@ -59,13 +64,13 @@ def _is_valid_at_any_size(item: PropertyResult, build: ModelBuild) -> bool:
     """Return True if an invariant holds in all type-correct states, or a step invariant in all pairs of them."""
     if item.proof is not None and item.proof.status == "trivial":
         return True
-    solver = ParameterizedSolver(build, select_properties(build.model, [item.name]), _free(item))
+    solver = ParameterizedSolver(build, select_properties(build.model, [item.name]), _free_sizes(item))
     after = [solver.theory.encoding(kind).unknown(f"any {name}") for name, kind in solver.system.variables]
     return solver.refutes(not_(solver.encode_property(0, after, solver.before)), QUERY_SECONDS)
 
 
 def _as_vacuous(outcome: LivenessOutcome, result: ProofResult, build: ModelBuild) -> PropertyResult | None:
-    """Return a result with `cannot_fail` if a liveness property is vacuous at all values that its proof aims at."""
+    """Return a result with `cannot_fail` if a liveness property is vacuous at all sizes of its attempted proof."""
     is_proved = isinstance(outcome.verdict, Proved)
     free = outcome.proof.scope.names if is_proved else result.tried
     searched = outcome.explanation.vacuous
@@ -78,6 +83,7 @@ def _as_vacuous(outcome: LivenessOutcome, result: ProofResult, build: ModelBuild
     if claim.shape == "eventually":
         with suppress(LoadError, CannotEncode):
             solver = ParameterizedSolver(build, [as_invariant(build.model, claim, claim.goal)], free)
-            if solver.answer(Query("first", 0)).status == "yes":
+            holds_initially = solver.answer(Query("first", 0)).status == "yes"
+            if holds_initially:
                 return PropertyResult(outcome.name, claim.prop.kind, Holds(), cannot_fail=CannotFail(cause="initial"))
     return None

@@ -1,4 +1,7 @@
-"""The models whose steps have been edited. Equivalence at the suite's sizes shows nothing about the others."""
+"""The models whose steps differ from the baseline, and in which a suite therefore hunts for bugs at larger sizes.
+
+An edit that changes nothing at the sizes of the suite's checks may still break the model at other sizes.
+"""
 
 from __future__ import annotations
 
@@ -31,8 +34,8 @@ class ExaminedCheck:
 
 @dataclass(frozen=True)
 class EditedModel:
-    """The changed `actions` of the model of a `search`, or else of another passing check. The edit `is_exercised` if it
-    has changed the counts or the runs of some search."""
+    """The changed `actions` of a model. The hunt starts from `search`, a passing check, with state counts if possible.
+    The edit `is_exercised` if it has changed the counts or the runs of some search."""
 
     search: CheckOutcome
     actions: tuple[str, ...]
@@ -40,7 +43,7 @@ class EditedModel:
 
 
 def find_edited_models(checks: Sequence[ExaminedCheck]) -> Iterator[EditedModel]:
-    """Yield an edit for each check to start from: one for each setting of a model's faults and switches."""
+    """Yield an edit for each setting of an edited model's faults and switches, its non-integer parameters."""
     passed = [item for item in checks if isinstance(item.outcome.check, PropertyCheck)]
     passed = [item for item in passed if item.outcome.check.expects_to_hold]
     starts: dict[object, CheckOutcome] = {}

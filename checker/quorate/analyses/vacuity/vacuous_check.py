@@ -1,7 +1,9 @@
 """The rule that a check is vacuous if none of its properties can fail.
 
-It decides the exit code, so it applies with all options. It is cheap, because it ends at the first property that may
-fail, and a few random states show that for most invariants.
+An invariant *cannot fail* if z3 shows that every type-correct state satisfies it, reachable or not.
+
+The rule decides the exit code, so it applies with all options. It is cheap, because it ends at the first property that
+may fail, and a few random states show that for most invariants.
 """
 
 from __future__ import annotations
@@ -25,7 +27,7 @@ from quorate.language.properties.base import Property
 from quorate.language.properties.ltl import Formula
 
 SAMPLING_SECONDS = 1.0
-"""The CPU time for random states in this process. The child process repeats them, so no answer depends on it."""
+"""The CPU time for random states in this process. z3's process repeats them, so no answer depends on it."""
 BACKSTOP_SECONDS = 30.0
 """The CPU time for one invariant. It is many times what z3 needs to reach its step limit."""
 NOT_APPLICABLE = "true in every state with these parameters; choose parameters that it applies to"

@@ -1,7 +1,8 @@
 """Whether an action or property observes the order in which a loop or comprehension visits its elements.
 
 The order passes into the lists that such code builds. It is unobserved if all uses of these lists treat them as
-multisets, which includes a loop with independent iterations, and a quantifier that cannot fail.
+multisets, which includes a loop with independent iterations, and a quantifier that cannot fail. Only then may compiled
+code visit a set in one fixed order, and may symmetry reduction permute the nodes that a loop visits.
 """
 
 from __future__ import annotations
@@ -95,6 +96,7 @@ class OrderUses(ListUses):
         )
 
     def _carriers(self, node: Any, parent: Any) -> list[Any] | None:
+        """Return the nodes to which `parent` passes on the order of `node`, or None if it may observe that order."""
         match parent:
             case ir.Fold(_, "all" | "any") if isinstance(node, ir.Loop):
                 return None if id(parent) in self.partiality.order_sensitive else []

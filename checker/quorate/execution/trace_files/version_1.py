@@ -68,5 +68,6 @@ def _renamed_values(values: Mapping[str, Data], kinds: Mapping[str, Type]) -> di
     for name in values.keys() & kinds.keys():
         # The model may have changed since the trace was saved. The replay reports a value that no longer fits.
         with suppress(ModelFault, TypeError, ValueError, AttributeError, KeyError):
-            renamed[name] = kinds[name].to_data(kinds[name].from_data(values[name]))
+            value = kinds[name].from_data(values[name])  # accepts the former names too
+            renamed[name] = kinds[name].to_data(value)
     return renamed

@@ -1,5 +1,12 @@
-"""The refusal of models in which the guards of an injected crash would hide behavior: a timeout that never comes, or a
-step that reacts to the crash of a node that must be up."""
+"""The refusal of models in which injected crashes would hide behavior (Q619), judged by the syntax of their actions.
+
+Fault injection guards each action so that its nodes must be up. That hides behavior in two ways:
+
+* The action tests whether such a node is down, which is then never true.
+* A crash disables the actions that handle a timer. Time cannot advance while a timer is *due* (at 0), so it stops.
+
+A *paused* timer is a map by node, whose entry does not count down while that node is down.
+"""
 
 from __future__ import annotations
 
@@ -143,7 +150,7 @@ def _timer_problem(model: Model, timer: str, steps: list[_StepSyntax]) -> tuple[
         message = f"{timer} pauses while its node is down, although {_names(observers)} can still run"
         return message, f"make its keeper, a node or a Party, the first key: Map(keeper, Map({model._failing}, ...))"
     # The node of a paused timer is up whenever that timer stops time.
-    blocked = _blocked_handlers(steps, timer, nodes_up=int(is_paused))
+    blocked = _blocked_handlers(steps, timer, nodes_known_up=int(is_paused))
     if not blocked:
         return None
     if is_paused:
@@ -153,10 +160,10 @@ def _timer_problem(model: Model, timer: str, steps: list[_StepSyntax]) -> tuple[
     return message, f"declare it as Map({model._failing}, Timer(...)), or handle it in an action without that node type"
 
 
-def _blocked_handlers(steps: list[_StepSyntax], timer: str, *, nodes_up: int) -> list[_StepSyntax]:
+def _blocked_handlers(steps: list[_StepSyntax], timer: str, *, nodes_known_up: int) -> list[_StepSyntax]:
     """Return the steps that may be needed to handle a timeout, and that a crash can disable."""
     involved = [step for step in steps if step.writes(timer) or step.reads(timer)]
-    blocked = [step for step in involved if len(step.up_nodes) > nodes_up]
+    blocked = [step for step in involved if len(step.up_nodes) > nodes_known_up]
     others = [step for step in involved if step not in blocked]
     # A handler needs a message too.
     if any(step.action.message is None and step.always_handles(timer) for step in others):

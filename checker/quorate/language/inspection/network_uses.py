@@ -1,4 +1,8 @@
-"""How a model's source uses a default network: whether it reads the network, and whether it waits for an empty one."""
+"""How a model's source uses a default network: whether it reads the network, and whether it waits for an empty one.
+
+A default network is a set that keeps each message after its delivery. Unless messages are lost or discarded, it is
+never empty again after the first send, so a property that tests for that is refused (Q618).
+"""
 
 from __future__ import annotations
 
@@ -46,7 +50,7 @@ def emptiness_errors(model: Model, prop: Property) -> Iterator[Diagnostic]:
     for name, kind in networks.items():
         uses = source.attributes(name)
         tests = [use for use in uses if source.tests_emptiness(use, len(kind.messages))]
-        tests = [use for use in tests if prop.kind != "invariant" or not source.only_excuses_the_start(use, prop)]
+        tests = [use for use in tests if prop.kind != "invariant" or not source.only_exempts_empty_network(use, prop)]
         if tests and not _discarded_types(model, name, kind).issuperset(kind.messages):
             message = f"{prop.name} tests whether {name} is empty, but the default network keeps every message"
             yield from (Diagnostic("Q618", message, source.span(use), EMPTINESS_HINT) for use in tests)
@@ -100,7 +104,7 @@ class _SyntaxTrees:
             values += [item for item in self._derived_from(value, message_types) if item not in values]
         return False
 
-    def only_excuses_the_start(self, use: ast.expr, prop: Property) -> bool:
+    def only_exempts_empty_network(self, use: ast.expr, prop: Property) -> bool:
         """Return True for `return len(net) == 0 or ...`, which states something about every state after a send."""
         node: ast.AST = self.parents[use]
         if isinstance(node, ast.Call) and _is_name(node.func, "len"):
@@ -121,7 +125,7 @@ class _SyntaxTrees:
             case ast.Call(function) if function is value:
                 return [parent]
             case ast.Call(ast.Name(helper) | ast.Attribute(_, helper), arguments) if isinstance(value, ast.expr):
-                position = arguments.index(value) - len(arguments)
+                position = arguments.index(value) - len(arguments)  # from the end, since a call omits `self`
                 trees = (tree for tree in self.paths if tree.name == helper and len(tree.args.args) >= len(arguments))
                 return [n for tree in trees for n in tree_nodes(tree) if _is_name(n, tree.args.args[position].arg)]
             case ast.Attribute(_, "of") if message_types == 1:

@@ -1,5 +1,6 @@
 """Loading of a shipped model, or of a subclass of one, as an earlier release shipped it.
 
+Stored searches and baselines identify a model by its code, so after an upgrade they need the earlier *text*, or source.
 A package of models keeps the modules that have changed since a release in `earlier_texts/RELEASE/`, under their import
 paths. Any other module is read from the folder of the next release that has it, or else from the current package.
 """
@@ -33,7 +34,7 @@ SHARED_PACKAGES = ("quorate", "quorate_invariants")
 
 
 def earlier_models(model: type[Model]) -> tuple[type[Model], ...]:
-    """Return the model on top of each earlier text that it loads with, newest first. `_earlier_text` names the text."""
+    """Return the model as loaded with each earlier text that fits it, newest first. `_earlier_text` names the text."""
     cls: type = model
     return () if model._earlier_text else _load_earlier_models(cls)
 

@@ -2,6 +2,7 @@
 
 A state is saved by value, so the next step has two copies where Python has one object. No step can tell the difference
 unless it changes the object in place or tests its identity, in either place or in one to which a step has moved it.
+A *cell* names such a place by its variable and fields, with None for any subscript.
 """
 
 from __future__ import annotations
@@ -45,8 +46,9 @@ def sharing_errors(model: Any) -> list[Diagnostic]:
     for shared in sorted(pairs, key=lambda pair: len(pair.one)):
         if any(cell and SNAPSHOT_VARIABLE.fullmatch(str(cell[0])) for cell in (shared.one, shared.other)):
             continue
-        if uses := [use for cell in (shared.one, shared.other) if cell for use in _changes_of(cell, changes, moves)]:
-            is_deep, change = min(uses, key=lambda use: (not use[0], use[1].path, use[1].line))
+        cells = filter(None, (shared.one, shared.other))
+        if writes := [write for cell in cells for write in _changes_of(cell, changes, moves)]:
+            is_deep, change = min(writes, key=lambda write: (not write[0], write[1].path, write[1].line))
             use = f"{_line(change, shared.span)} changes it in place"
         elif _has_identity(variables, shared.one) and (test := next(_identity_tests(model), None)):
             is_deep, use = True, f"{_line(test, shared.span)} may test its identity"

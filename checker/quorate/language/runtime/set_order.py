@@ -1,8 +1,9 @@
 """Iteration over sets, bags and unordered networks in code that runs in CPython, which tries each of their orders.
 
-In general, each element of an iteration is a pick, so n elements need n! runs. The other functions here need fewer,
-because they skip the orders that cannot matter to their consumer. Code that compiles does not depend on the order, and
-gets the ascending one.
+A *pick* is a nondeterministic choice, and `picks.py` runs the code once for each sequence of picks. `in_any_order`
+picks each element, so n elements need n! runs. The functions for `any`, `all`, `min`, `max` and `sorted` need fewer,
+because they skip the orders that cannot change the result. Code that compiles does not depend on the order. It has no
+`ACTIVE_RUN`, and gets the ascending order.
 """
 
 from __future__ import annotations
@@ -35,7 +36,7 @@ class UnorderedMessages(Iterator[Any]):
     def __next__(self) -> Any:
         if not self._remaining:
             raise StopIteration
-        return self._remaining.pop(_first(self, range(len(self._remaining))))
+        return self._remaining.pop(_pick_first(self, range(len(self._remaining))))
 
     def take_all(self) -> list[Any]:
         messages, self._remaining = self._remaining, []
@@ -63,9 +64,13 @@ def _sort_key(value: Any) -> Any:
     return "" if value is None else kind_of(value) or type(value).__name__, untyped_sort_key(value)
 
 
-def _first(source: Any, candidates: Iterable[int]) -> int:
+def _pick_first(source: Any, candidates: Iterable[int]) -> int:
     run = ACTIVE_RUN.get()
     return min(candidates) if run is None else run.first(source, list(candidates))
+
+
+def _pick_boolean() -> bool:
+    return bool(_pick_first(None, (0, 1)))
 
 
 def in_any_order(source: Any, select: Comprehension | None = None) -> Any:
@@ -86,11 +91,11 @@ def _picking(source: Any, elements: list[Any], select: Comprehension | None) -> 
     while True:
         candidates = {position for position in sorted(remaining) if _may_pass(select, elements[position])}
         # The loop may have skipped an element before its body made that element pass the filter.
-        skipped = {position for position in sorted(candidates & rejected) if _first(None, (0, 1))}
+        skipped = {position for position in sorted(candidates & rejected) if _pick_boolean()}
         rejected = remaining - candidates
         if candidates == skipped:
             return
-        position = _first(source, sorted(candidates - skipped))
+        position = _pick_first(source, sorted(candidates - skipped))
         remaining -= {position, *skipped}
         yield elements[position]
 
@@ -113,7 +118,7 @@ def quantify(source: Any, test: Comprehension, stops_at: bool) -> bool:
                 endings[position] = None
         except Exception as error:  # noqa: BLE001 - raised below, if this element comes first
             endings[position] = error
-    if any(endings.values()) and (failure := endings[_first(source, endings)]) is not None:
+    if any(endings.values()) and (failure := endings[_pick_first(source, endings)]) is not None:
         raise failure
     return stops_at if endings else not stops_at
 
@@ -130,16 +135,16 @@ def comparands(collect: Callable[[Callable[[Any], Any]], list[Any]]) -> list[Any
         return ascending(source)
 
     items = collect(in_ascending_order)
-    return collect(in_any_order) if any(orderless) and not _is_chain(items, None) else items
+    return collect(in_any_order) if any(orderless) and not _is_totally_ordered(items, None) else items
 
 
 def set_comparands(source: Any, key: Callable[[Any], Any] | None) -> Iterable[Any]:
     """Like `comparands`, for the elements of an unordered source."""
     elements = ascending(source)
-    return elements if _is_chain(elements, key) else _picking(source, elements, None)
+    return elements if _is_totally_ordered(elements, key) else _picking(source, elements, None)
 
 
-def _is_chain(items: list[Any], key: Callable[[Any], Any] | None) -> bool:
+def _is_totally_ordered(items: list[Any], key: Callable[[Any], Any] | None) -> bool:
     try:
         if key is None:
             return all(low <= high for low, high in pairwise(sorted(items)))

@@ -72,9 +72,10 @@ class EngineBuilder:
         plan = self.plan
         layout = self.layout
         actors = list(map(self._actor, range(len(layout.actors))))
-        members = self._permutations()
+        permutations = self._permutations()
+        swaps = [permutations[number] for number in permutations[0].following]  # the first one is the identity
         for actor in actors:
-            actor.images = [actors[members[swap].actors[actor.number]] for swap in members[0].following]
+            actor.images = [actors[swap.actors[actor.number]] for swap in swaps]
         maskable = self._bitset()
         always_live = self._bitset()
         limits: dict[int, NetworkLimit] = {}
@@ -98,7 +99,7 @@ class EngineBuilder:
         rounds = RoundOrder(parts, ranks, _bit_field(layout.round_mask), self._words(), _give_up_rounds)
         counters = [0] * len(plan.actors), [0] * len(layout.system.sites)
         moves = MoveFinder(parts, rounds, *counters, self._bitset(), _on_large_closure)
-        group = SymmetryGroup(parts, members, _zeros(layout.local.words * len(members)))
+        group = SymmetryGroup(parts, permutations, _zeros(layout.local.words * len(permutations)))
         classes: list[Partition] = []
         scratch = self._bitset(), self._bitset(), self._words(), self._state(), self._state()
         return CoverEngine(
@@ -125,23 +126,24 @@ class EngineBuilder:
     def _actor(self, number: int) -> CoverActor:
         plan = self.plan
         layout = self.layout
-        kind, rank = layout.actors[number]
+        kind, node = layout.actors[number]
         view = layout.round_mask
         for actor, accesses in zip(plan.actors, plan.accesses, strict=True):
             if type_of(actor) == kind:
                 local = [access for access in accesses if access.cell not in plan.channels]
-                view |= layout.mask((access.cell for access in local if is_at_actor(access, actor)), rank)
+                view |= layout.mask((access.cell for access in local if is_at_actor(access, actor)), node)
                 view |= layout.mask(access.cell for access in local if not is_at_actor(access, actor))
         resets = []
         for rule in (rule for rule in plan.dead_fields if plan.owner_type(rule.cell) == kind):
-            role = layout.cell_mask(rule.role, rank)
+            role = layout.cell_mask(rule.role, node)
             view |= role
             roles = sum(1 << value for value in rule.values)
-            resets.append(FieldReset(_bit_field(role), roles, self._words(layout.cell_mask(rule.cell, rank))))
-        tallies = layout.mask((cell for cell in plan.tallies if plan.owner_type(cell) == kind), rank)
+            resets.append(FieldReset(_bit_field(role), roles, self._words(layout.cell_mask(rule.cell, node))))
+        tallies = layout.mask((cell for cell in plan.tallies if plan.owner_type(cell) == kind), node)
         return CoverActor(number, self._words(view & ~tallies), self._words(tallies), resets, self._bitset())
 
     def _ranks(self, rounds: RoundPlan, initial: Sequence[Sequence[int]]) -> list[ActorRank]:
+        """Return each actor's round variable. Rank 0 is `first`, the highest initial value of any of them."""
         layout = self.layout
         ranges: dict[Type | None, Any] = {kind: self.plan.cells[cell] for kind, cell in rounds.variables.items()}
         starts = {layout.split(state)[0] for state in initial}
@@ -170,16 +172,16 @@ class EngineBuilder:
         swapped: list[ActorName] = [(kind, first + step) for kind, first in swaps for step in (0, 1)]
         points = list(dict.fromkeys([*self.layout.actors, *swapped]))
         pairs = [(points.index((kind, first)), points.index((kind, first + 1))) for kind, first in swaps]
-        members = [NodePermutation(0, 0, Words(), Words(range(len(points))))]
-        numbers = {tuple(members[0].actors): 0}
-        for number, member in enumerate(members):  # the list grows
+        permutations = [NodePermutation(0, 0, Words(), Words(range(len(points))))]
+        numbers = {tuple(permutations[0].actors): 0}
+        for number, permutation in enumerate(permutations):  # the list grows
             for swap, (low, high) in enumerate(pairs):
-                image = tuple(high if point == low else low if point == high else point for point in member.actors)
+                image = tuple(high if point == low else low if point == high else point for point in permutation.actors)
                 if image not in numbers:
-                    numbers[image] = len(members)
-                    members.append(NodePermutation(number, swap, Words(), Words(image)))
-                member.following.append(numbers[image])
-        return members
+                    numbers[image] = len(permutations)
+                    permutations.append(NodePermutation(number, swap, Words(), Words(image)))
+                permutation.following.append(numbers[image])
+        return permutations
 
     def _log(self, parts: StateParts, limits: list[NetworkLimit]) -> FindingLog:
         system = self.layout.system

@@ -1,12 +1,14 @@
 """The choice of round variables, and the side conditions of rounds that the IR shows.
 
-Sorting a run by round swaps steps of different actors, so these must commute unless one sends what the other receives.
-Each cell that steps change must therefore be one of:
+A search by *rounds* explores only the runs that are sorted by a per-node integer, such as a term. Sorting swaps steps
+of different *actors* (nodes), so these must commute unless one sends what the other receives. Each *cell* (a variable,
+field or message type) that steps change must therefore be one of:
 
-* a *channel* from which no step discards;
+* a *channel* (a message type of a network that keeps its messages) from which no step discards;
 * *own*: steps access it only at their actor;
 * *history*: a set to which steps only add;
-* a *budget*: each use is a guard `x < LIMIT` with one limit, directly followed by `x += 1`.
+* a *budget*: each use is a guard `x < LIMIT` with one limit, directly followed by `x += 1`. A run spends the same
+  total in any order, so its guards still hold.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The model in which an implicit loss is a step, and what its verdict on a temporal property means for the author's."""
+"""The variant of a model in which each default network without `loss=` has `loss=True`, and the use of its verdicts."""
 
 from __future__ import annotations
 

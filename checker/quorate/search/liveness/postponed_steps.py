@@ -1,5 +1,7 @@
 """Liveness under `Network(late=N)`, which postpones the actions of a transient state until messages have arrived.
 
+A state is *transient* if more than N messages are in transit. A property is *pending* while it awaits its goal.
+
 A run *stays within the bound* if it takes no action in a transient state. It is also a run of the model without the
 bound, and only that model defines whether it is fair. A pass claims, apart from other bounds (`pruned_steps.py`):
 
@@ -82,10 +84,12 @@ def find_undecided_nodes(
         return nodes
     nodes = find_excused_cycles(graph, query, fairness)
     if not nodes.any():
+        # The second claim holds. This tests the third.
         every_state = np.ones(graph.state_count, bool)
         any_cycle = FairCycleQuery(graph, every_state, None, None, 0, ~every_state, meets_bound=False)
-        continues, leaves = graph.backward_reachable(any_cycle.find_fair_states(fairness), unstoppable)
-        nodes = postponing & ~(continues | leaves)[states]
+        on_fair_cycle = any_cycle.find_fair_states(fairness)
+        reaches_fair_cycle, reaches_other_bound = graph.backward_reachable(on_fair_cycle, unstoppable)
+        nodes = postponing & ~(reaches_fair_cycle | reaches_other_bound)[states]
     return nodes
 
 

@@ -67,6 +67,7 @@ def _contradicted_writes(diagram: SequenceDiagram) -> dict[int, LaneValue]:
     """Return the earlier steps that a faulty step contradicts, such as a broken promise, each with a value it wrote.
 
     Each is the previous write of a value that the faulty step changes, or that disables it in the previous version.
+    A step is *faulty* if the model's previous version would not take it (`is_new`). If none is, the last step counts.
     """
     rows = diagram.rows
     faulty = [number for number, row in enumerate(rows) if row.is_new] or [len(rows) - 1]
@@ -76,8 +77,8 @@ def _contradicted_writes(diagram: SequenceDiagram) -> dict[int, LaneValue]:
             is_suspect = value.is_edited or (value.is_blamed and value.is_changed)
             step = max((step for step, earlier in enumerate(history) if earlier.is_changed), default=0)
             # The caption already names a new enum member, and it attributes each event to the acting node.
-            is_news = value.kind != "enum" and rows[step].lane == lane
-            if is_suspect and is_news and len(history[step].text) <= MAX_VALUE_CHARS:
+            is_worth_naming = value.kind != "enum" and rows[step].lane == lane
+            if is_suspect and is_worth_naming and len(history[step].text) <= MAX_VALUE_CHARS:
                 writes.setdefault(step, history[step])
     return writes
 

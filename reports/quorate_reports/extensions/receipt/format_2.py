@@ -11,7 +11,7 @@ from quorate.language.model import Model
 
 
 def to_format_2(model: Model, current: Mapping[str, Any]) -> dict[str, Any]:
-    """Convert `current`, the JSON data of a receipt for `model`, to format 2."""
+    """Convert `current`, the JSON data of a receipt for `model`, to format 2, to compare it with a saved receipt."""
     text = json.dumps(current, ensure_ascii=False)
     for former, name in renamed_properties(model._meta.model_properties()).items():
         text = text.replace(name, former)

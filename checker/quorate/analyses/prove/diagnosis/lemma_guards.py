@@ -1,4 +1,8 @@
-"""Guards for false lemmas. An edit often falsifies a lemma only in a phase in which a node ignores its variables."""
+"""Suggested edits that weaken false lemmas with a guard, such as `if s.role[p] == Role.LEADER` in an `all(...)`.
+
+A change of the model often falsifies a lemma only in a role in which a node ignores the lemma's variables. A guard must
+survive the known counterexamples and a search for more. It is suggested only if the proof then passes.
+"""
 
 from __future__ import annotations
 
@@ -32,9 +36,9 @@ def find_guards(
     passes: Callable[[Sequence[Property]], bool],
     deadline: Deadline,
 ) -> tuple[LineEdit, ...]:
-    """Return edits that guard the false ones of `lemmas`, if the proof `passes` with all of them. Try one proof."""
-    runs = list(false_lemmas)
-    suspects = [lemma for lemma in lemmas if any(run.property == lemma.name for run in runs)]
+    """Return edits that guard the false ones of `lemmas`, if the proof, tried only once, `passes` with them."""
+    traces = list(false_lemmas)
+    suspects = [lemma for lemma in lemmas if any(trace.property == lemma.name for trace in traces)]
     used_names = {name for path in _source_files(lemmas) for name in _used_names(path)}
     suspects = [lemma for lemma in suspects if _is_editable(lemma, used_names)]
     for _ in range(MAX_SEARCHES):
@@ -44,16 +48,16 @@ def find_guards(
             for candidate, lines in _guarded_versions(build.model, lemma):
                 # A report escapes characters such as tabs, and would then print other code than was proved.
                 is_printable = all(line.text.strip().isprintable() for line in lines)
-                if is_printable and not any(violation_along(build, candidate, run) for run in runs):
+                if is_printable and not any(violation_along(build, candidate, trace) for trace in traces):
                     guarded[lemma] = candidate
                     edits += lines
                     break
         if not guarded or deadline.is_over():
             break
-        further_runs = list(find_false_lemmas(build, list(guarded.values()), deadline))
-        if not further_runs:
+        new_traces = list(find_false_lemmas(build, list(guarded.values()), deadline))
+        if not new_traces:
             return tuple(sorted(edits)) if passes([guarded.get(lemma, lemma) for lemma in lemmas]) else ()
-        runs += further_runs
+        traces += new_traces
     return ()
 
 
@@ -64,18 +68,18 @@ def _guarded_versions(model: Model, lemma: Property) -> Iterator[tuple[Property,
     if definition is None or not definition.args.args:
         return
     state = definition.args.args[0].arg
-    scopes: dict[tuple[str, str], list[ast.GeneratorExp]] = {}
+    guardable: dict[tuple[str, str], list[ast.GeneratorExp]] = {}
     for generator in _universal_generators(definition):
         filters = [ast.unparse(condition) for loop in generator.generators for condition in loop.ifs]
         for node, variable in _enums_of_nodes(model, generator, state):
             # A lemma about one value has nothing left to exclude.
             if not any(text.startswith(f"{state}.{variable}[{node}] == ") for text in filters):
-                scopes.setdefault((node, variable), []).append(generator)
-    for count, (node, variable) in itertools.product(range(1, MAX_EXCLUDED_VALUES + 1), scopes):
+                guardable.setdefault((node, variable), []).append(generator)
+    for count, (node, variable) in itertools.product(range(1, MAX_EXCLUDED_VALUES + 1), guardable):
         values = _enum_values(model, variable, state, function.__globals__)
         for kept in itertools.combinations(values, len(values) - count) if count < len(values) else ():
             test = f"== {kept[0]}" if len(kept) == 1 else f"in ({', '.join(kept)})"
-            yield _with_guard(lemma, scopes[node, variable], f" if {state}.{variable}[{node}] {test}")
+            yield _with_guard(lemma, guardable[node, variable], f" if {state}.{variable}[{node}] {test}")
 
 
 def _source_files(properties: Sequence[Property]) -> set[str]:

@@ -1,4 +1,8 @@
-"""The fingerprints that differ from a record only because a release has changed a shipped model."""
+"""The fingerprints that differ from a baseline's record only because a release has changed a shipped model.
+
+The model is loaded again with each earlier release's text of the shipped modules. If a *part* (an action, property,
+bound and so on) then has its recorded fingerprint, the user has not edited it, and it counts as unchanged.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +24,7 @@ from quorate.language.model import Model
 
 
 def as_recorded(current: CheckRecord, record: CheckRecord, check: SuiteCheck) -> CheckRecord:
-    """Give each part of a check's model its recorded fingerprint, if the part has that on top of an earlier text."""
+    """Give each part of a check's model its recorded fingerprint, if an earlier text reproduces it."""
     recorded = _fingerprints(record)
     if record.code is None or current.code is None or recorded <= _fingerprints(current):
         return current
@@ -55,7 +59,7 @@ def _fingerprints(record: CheckRecord) -> set[Fingerprinted]:
 def _pair_fingerprints(
     cls: type[Model], parameters: tuple[tuple[str, object], ...], version: int
 ) -> list[tuple[Fingerprinted, Fingerprinted]]:
-    """Pair the fingerprint of each part of a model with those that the part has on top of the earlier texts."""
+    """Pair the fingerprint of each part of a model with those that the part has with the earlier texts."""
     pairs = []
     own_names = dict(members_by_origin(cls, shipped=False)).keys() - vars(Model).keys()
     for earlier in earlier_models(cls):
@@ -63,9 +67,11 @@ def _pair_fingerprints(
             model = cls(**dict(parameters))
             old_parts = _parts(earlier(**kept_parameters(model, earlier)), version)
             for key, (new, used) in _parts(model, version).items():
-                # An old fingerprint cannot show an edit of an override that only the current text uses.
-                if key in old_parts and used & own_names <= old_parts[key][1]:
-                    pairs.append((new, old_parts[key][0]))
+                if key in old_parts:
+                    old, formerly_used = old_parts[key]
+                    # An old fingerprint cannot show an edit of an override that only the current text uses.
+                    if used & own_names <= formerly_used:
+                        pairs.append((new, old))
     return pairs
 
 

@@ -1,4 +1,4 @@
-"""The recognition of an edit that only swaps statements which do not affect each other."""
+"""The recognition of an edit that only swaps independent statements, and so weakens no assertion at any size."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ GUARDS = frozenset({"require", "within"})
 def swaps_independent_statements(source: FunctionSource, old: ModelFunction, new: ModelFunction) -> bool:
     """Return True if `new` has the statements of `old`, and no two that have changed places share what either writes.
 
-    The caller must know that the steps are equivalent. That alone would allow a check to move before the update that
-    it guards, where it can no longer fail.
+    The caller must know that the steps are equivalent. That alone would allow an assertion to move before the update
+    that it checks, where it can no longer fail.
     """
     if _unordered(old.tree) != _unordered(new.tree) or ast.dump(old.tree) == ast.dump(new.tree):
         return False

@@ -1,5 +1,6 @@
 """The components of the local graph in which a fair run may cycle.
 
+A node of that graph is a state without its messages. It is *pending* if the property may still await its goal there.
 A fair run cannot stay in a component that has a *fair exit*: a fairness group that is enabled in each of its nodes
 without any message, and whose steps all leave it. Such a group is enabled in every real state there, whatever was lost,
 so it must be taken. A pruned step is no exit, and neither is a send, which stays in its node.
@@ -68,7 +69,7 @@ def _must_leave(graph: LocalGraph, node: LocalNode, group: int) -> bool:
     is_enabled = False
     for edge in node.edges:
         if edge.step.group == group:
-            if edge.target.component is node.component or not edge.target.actors:
+            if edge.target.component is node.component or not edge.target.actors:  # it stays, or is pruned
                 return False
             is_enabled |= edge.step.message == NO_MESSAGE
     for actor in node.actors:

@@ -1,9 +1,12 @@
 """Learning which messages are equivalent, so that a state with one of them covers a state with another.
 
+A state *covers* another if it can match all its steps, so the search need not store the other. An *actor* is the node
+that takes a step.
+
 Two messages are *equivalent* for a receiver if they give it the same successors and sends, or the same errors and
-pruning, now and later. A message is *dead* if it can only send other dead messages, and is then equivalent to none at
-all. Of two states that differ only in votes for an old term, one is enough. Only *maskable* messages are equivalent to
-others: those of a type that no step discards, on a network without a capacity.
+pruning, now and later. A message is *dead* if it can only send other dead messages, and otherwise *live*. Comparisons
+ignore dead messages: of two states that differ only in votes for an old term, one is enough. Only *maskable* messages
+can be dead or equivalent: those of a type that no step discards, on a network without a capacity.
 
 The *key* of a state omits its messages and tallies (private collections, such as a candidate's votes). A *view* is the
 part of a key that one actor's steps access, and a *local state* is here a view with one value of that actor's tallies.
@@ -55,8 +58,8 @@ class ViewFacts:
 class MessageLearner:
     """The facts of each view, by its number. `classes` has the partitions that comparisons use, by the same numbers.
 
-    They are of the first `classified` messages. `live`, `question` and `first_with_steps` are scratch space.
-    `live_by_facts` memoizes the live messages of a key, and `live_table` interns them.
+    They are of the first `classified` messages. `live`, `first_with_steps` and `question`, the key of a table lookup,
+    are scratch space. `live_by_facts` memoizes the live messages of a key, and `live_table` interns them.
     """
 
     parts: StateParts

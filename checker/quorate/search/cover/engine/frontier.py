@@ -1,7 +1,8 @@
 """The order in which states are expanded. Any order is sound, but a good one stores far fewer states.
 
 A state that is expanded before all its predecessors have arrived is soon covered by a larger one, and so are its
-descendants. The search therefore finishes one key before it starts on those that the key leads to.
+descendants. The search therefore finishes one key before it starts on those that the key leads to. A *key* is
+a state without its messages and private collections, and its *antichain* has the stored states with that key.
 """
 
 from __future__ import annotations
@@ -13,7 +14,8 @@ from quorate.search.cover.engine.antichains import Antichain, StoredState
 
 @dataclass
 class Frontier:
-    """The `size` states that wait for expansion. `heap` has their antichains, with the lowest `priority` first."""
+    """The `size` states that wait for expansion. `heap` is a binary min-heap of their antichains by `priority`: the
+    earliest round, and then the oldest key. Each antichain links its `waiting` states in a stack."""
 
     heap: list[Antichain] = field(default_factory=list)
     size: int = 0

@@ -1,4 +1,7 @@
-"""Partitions of the messages into classes with the same effects. Equal partitions are one object."""
+"""Partitions of the messages into classes with the same effects. Equal partitions are one object.
+
+Messages are numbered from 1, so 0 (`NO_MESSAGE`) ends a linked list. A *swap* exchanges two symmetric nodes.
+"""
 
 from __future__ import annotations
 
@@ -45,7 +48,8 @@ class Partition:
 @dataclass
 class Partitions:
     """All partitions so far. To refine one, call `clear_labels`, label each message that has an effect with the number
-    of some message, and call `split`. The other lists are scratch space."""
+    of some message, and call `split`. It links the members of each old class in `chain`, and builds the new entries in
+    `draft`."""
 
     parts: StateParts
     labels: list[int] = field(default_factory=list)
@@ -131,7 +135,7 @@ class Partitions:
 
 
 def _fill(numbers: list[int], count: int) -> None:
-    """Make a list that is not longer consist of `count` zeros."""
+    """Set a list to `count` zeros. It must not be longer than that."""
     while len(numbers) < count:
         numbers.append(0)
     clear_words(words_of(numbers), count)

@@ -1,5 +1,8 @@
 """The side conditions of rounds that the IR does not show. They are confirmed by probing the local states of a search.
 
+`rounds.py` defines ranks, rounds and frozen actors. A *probe* lists the steps of one actor in one of its states, for
+one message. An *orbit* is a set of symmetric messages.
+
 `round_plan.py` ensures that two actors' steps depend on each other only through messages. Sorting a run by round keeps
 each actor's steps in order, since no step lowers a rank. It keeps each send before its receipts, given this rule:
 
@@ -86,6 +89,7 @@ class RoundConditions:
                     self.rounds.give_up(MAY_STOP_UNSEEN, receipt.action)
 
     def _is_counted(self, kind: int, action: int, site: int) -> bool:
+        """Return True if the search has already pruned at this site, or fired this idle step's action."""
         if kind == PRUNED:
             return self.moves.pruned[site] > 0
         return kind == IS_IDLE and self.moves.fired[action] > 0

@@ -1,11 +1,13 @@
 """Rounds: searching only the runs whose steps are sorted by a per-node integer, such as a term.
 
-The *rank* of an actor is the value of its round variable, counted from the highest initial one. The *round* of a step
-is its actor's rank afterward, and the round of a state is its highest rank. `round_conditions.py` confirms that no step
-depends on one of a later round. Sorting any run by round then gives a run with the same final state.
+An *actor* is a node that takes steps. Its *rank* is the value of its round variable, counted from the highest initial
+one. The *round* of a step is its actor's rank afterward, and the round of a state is its highest rank.
+`round_conditions.py` confirms that no step depends on one of a later round. Sorting any run by round then gives a run
+with the same final state.
 
 In a sorted run, an actor whose rank is below the round of the state is *frozen*: its only steps are those that raise
-its rank to at least that round. The private cells on which no such step depends are reset.
+its rank to at least that round. Its private *cells* (variables or fields that no other actor and no property reads) are
+reset if no such step depends on them, which merges the states that differ only there.
 """
 
 from __future__ import annotations
@@ -46,7 +48,7 @@ class ActorRank:
 
 @dataclass
 class RoundOrder:
-    """The `ranks` of all actors, or of none in a search without rounds. `current` is the round in a local state.
+    """The `ranks` of all actors, or of none in a search without rounds. `current` is the field for a state's round.
 
     `give_up(obstacle, number)` restarts the search without rounds, because of an action or a property.
     """

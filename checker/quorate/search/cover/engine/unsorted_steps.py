@@ -1,8 +1,11 @@
-"""The check of step invariants on the steps that rounds omit.
+"""The check of step invariants on the steps that a search by rounds omits.
 
-A step invariant sees two states, and sorting a run changes the state in which a step is taken. But each reachable
-state is covered, and each step of an actor occurs in some sorted run. So it suffices to apply each known step in each
-key that fits it. Both are first reduced to the cells that step invariants read, which all belong to single actors.
+A step invariant sees two states, and sorting a run changes the state in which a step is taken. But sorted runs still
+reach each *key* (a state without messages and private collections), and each change of an actor's *view* (its part of
+a key). So it suffices to apply each known change to each key with the view from which it starts. Both are first
+projected onto the fields that step invariants read, which all belong to single actors.
+
+Some of these combinations may be unreachable, so a failure is no violation: the search restarts without rounds.
 """
 
 from __future__ import annotations
