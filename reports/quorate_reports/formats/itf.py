@@ -2,7 +2,8 @@
 
 The format follows Apalache's ADR 15, plus Quint's variants and its variables `mbt::actionTaken` and `mbt::nondetPicks`.
 Every integer is a `#bigint`, sets and maps are sorted, and an absent option is the variant `None`. ITF has no bags, so
-a bag is the variant `Bag` around a map from elements to multiplicities.
+a bag is the variant `Bag` around a map from elements to multiplicities. Quorate's own data in a `#meta` is JSON text,
+because the Rust crate `itf` accepts only strings there.
 """
 
 from __future__ import annotations
@@ -33,6 +34,11 @@ def trace_to_itf(trace: Trace) -> dict[str, Any]:
     states = [_encode_state(step, index, argument_names) for index, step in enumerate(steps)]
     parameters = {name: _encode(value) for name, value in trace.parameters.items()}
     states[0] = {"#meta": states[0].pop("#meta"), **parameters, **states[0]}
+    metadata = {
+        "version": format_version(trace),
+        **metadata_to_data(trace),
+        "back": _encode_step(trace.steps[-1]) if trace.returns() else None,
+    }
     return {
         "#meta": {
             "format": "ITF",
@@ -40,11 +46,7 @@ def trace_to_itf(trace: Trace) -> dict[str, Any]:
             "source": trace.model,
             "description": failure_label(trace),
             "status": "ok" if trace.kind in ("reachable", "run") else "violation",
-            "quorate": {
-                "version": format_version(trace),
-                **metadata_to_data(trace),
-                "back": _encode_step(trace.steps[-1]) if trace.returns() else None,
-            },
+            "quorate": json.dumps(metadata, ensure_ascii=False),
         },
         "params": list(trace.parameters),
         "vars": [*trace.steps[0].state, ACTION_VAR, PICKS_VAR],
@@ -104,7 +106,7 @@ def _encode_state(step: StepData, index: int, argument_names: Mapping[str, None]
         for name in argument_names
     }
     return {
-        "#meta": {"index": index, **_encode_step(step)},
+        "#meta": {"index": index, "quorate": json.dumps(_encode_step(step), ensure_ascii=False)},
         **{name: _encode(value) for name, value in step.state.items()},
         # Quint writes an empty string for an unknown action.
         ACTION_VAR: step.action or ("" if index else "init"),

@@ -9,6 +9,7 @@ from typing import Any
 from markupsafe import Markup
 
 from quorate.data.trace import Fault, Trace
+from quorate.execution.trace_files.stored_paths import stored_span
 from quorate.execution.trace_files.trace_file import trace_file_stem, trace_to_data
 from quorate.language.model import Model
 from quorate_reports.diagrams.sequence.diagram import build_diagram
@@ -145,4 +146,5 @@ def _fault_excerpt(fault: Fault) -> str:
     """Format the location and the source line of a runtime error, with a caret under the failing code."""
     if fault.span is None:
         return ""
-    return "\n".join(printable(line) for line in [fault.span.place(), *(f"  {line}" for line in fault.span.excerpt())])
+    place = stored_span(fault.span).place()
+    return "\n".join(printable(line) for line in [place, *(f"  {line}" for line in fault.span.excerpt())])

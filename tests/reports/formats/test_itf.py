@@ -134,7 +134,14 @@ def test_actions_and_arguments_are_written_to_mbt_variables(trace):
     none = {"tag": "None", "value": {"#tup": []}}
     assert states[0]["mbt::nondetPicks"] == {"i": none, "m": none}
     assert states[1]["mbt::nondetPicks"] == {"i": {"tag": "Some", "value": "s1"}, "m": none}
-    assert states[3]["#meta"]["arguments"]["m"]["value"]["term"] == {"#bigint": "1"}
+    assert json.loads(states[3]["#meta"]["quorate"])["arguments"]["m"]["value"]["term"] == {"#bigint": "1"}
+
+
+@pytest.mark.parametrize("name", ["trace", "fault_trace", "cti_trace", "lasso"])
+def test_extra_meta_values_are_strings_for_rust_reader(request, name):
+    itf = trace_to_itf(request.getfixturevalue(name))
+    metas = [itf["#meta"], *(state["#meta"] for state in itf["states"])]
+    assert {type(value) for meta in metas for key, value in meta.items() if key != "index"} == {str}
 
 
 @pytest.mark.parametrize(
@@ -389,6 +396,8 @@ def test_foreign_lasso_gets_closing_step():
         {"vars": ["x"], "states": [{"x": 1}], "loop": 1},
         {"vars": ["x"], "states": [{"x": 1}], "loop": "0"},
         {"vars": ["x"], "states": [{"x": 1}], "#meta": []},
+        {"vars": ["x"], "states": [{"x": 1}], "#meta": {"quorate": "{"}},
+        {"vars": ["x"], "states": [{"x": 1}], "#meta": {"quorate": "[]"}},
         {"vars": ["x"], "states": [{"x": 1}], "#meta": {"quorate": {}}},
         {"vars": ["x"], "states": [{"x": 1}], "#meta": {"quorate": {"kind": "run", "lanes": ["a", "a"]}}},
         {"vars": ["x"], "states": [{"x": 1}], "#meta": {"quorate": {"kind": "deadlock"}}},

@@ -11,6 +11,8 @@ from typing import ClassVar, Self
 from quorate.analyses.suite.config_schema import PASSING_VERDICTS
 from quorate.analyses.suite.notes import SuiteNotes
 from quorate.data.results import Strategy
+from quorate.data.trace import Source
+from quorate.execution.trace_files.stored_paths import find_stored_path
 from quorate.host import shell
 from quorate.host.files import portable_path
 from quorate.language.derived.waivers import without_rules
@@ -275,6 +277,13 @@ def resolve_spec(folder: Path, model: str) -> str:
     elif not target.endswith(".py"):
         return model
     return f"{path}:{name}" if name else str(path)
+
+
+def resolve_trace_spec(folder: Path, source: Source) -> str:
+    """Return the spec of a saved trace's model, for the suite in `folder`."""
+    if file := find_stored_path(source.place, [folder.absolute()]):
+        source = Source(str(file), source.name)
+    return resolve_spec(folder, str(source))
 
 
 def model_file(spec: str) -> Path:

@@ -32,7 +32,7 @@ def trace_from_itf(data: Any) -> Trace:
     without a payload become enum members, and `Some(x)` becomes `x`.
     """
     meta = read_field(data, "#meta", dict, optional=True) or {}
-    quorate_meta = read_field(meta, "quorate", dict, optional=True)
+    quorate_meta = _read_quorate_meta(meta)
     types = read_field(meta, "varTypes", dict, optional=True)
     reader = _ItfReader(foreign=quorate_meta is None, sorts=None if types is None else set(_uninterpreted_types(types)))
     names = [name for name in reader.read_names(data, "vars") if name not in (ACTION_VAR, PICKS_VAR)]
@@ -58,6 +58,16 @@ def trace_from_itf(data: Any) -> Trace:
     )
     # An ITF file without a version may be an export of version 1, or another tool's answer to one.
     return mark_former_node_names(trace) if quorate_meta.get("version", 1) == 1 else trace
+
+
+def _read_quorate_meta(meta: Mapping[str, Any]) -> Any:
+    """Return the object that a `#meta` holds as JSON text under `quorate`, or None. Up to 1.6, it was not encoded."""
+    if isinstance(text := meta.get("quorate"), str):
+        try:
+            meta = {"quorate": json.loads(text)}
+        except (RecursionError, ValueError):
+            raise ValueError('"quorate" in "#meta" is not valid JSON') from None
+    return read_field(meta, "quorate", dict, optional=True)
 
 
 class _ItfReader:
@@ -92,6 +102,7 @@ class _ItfReader:
         context = f"states[{index}]"
         if not self.foreign:
             meta = read_field(state, "#meta", dict, optional=True) or state
+            meta = _read_quorate_meta(meta) or meta
             arguments = read_field(meta, "arguments", dict)
             sent = read_field(meta, "sent", list, optional=True) or []
             read = read_field(meta, "read", list, optional=True) or []

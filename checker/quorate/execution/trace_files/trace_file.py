@@ -21,8 +21,9 @@ from quorate.data.trace import (
     Trace,
     UnhandledMessage,
 )
+from quorate.execution.trace_files.stored_paths import stored_command, stored_path, stored_span
 from quorate.execution.trace_files.version_1 import apply_node_labels, mark_former_node_names
-from quorate.host.files import portable_path, safe_file_name
+from quorate.host.files import safe_file_name
 
 FORMAT_NAME = "quorate-trace"
 FORMAT_VERSION = 2
@@ -56,7 +57,7 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         "reasons": list(trace.reasons),
         "explanation": trace.explanation,
         "decided_by": [list(path) for path in trace.decided_by],
-        "reproduce": trace.reproduce,
+        "reproduce": trace.reproduce and stored_command(trace.reproduce),
         "source": source_to_data(trace.source),
         "lanes": list(trace.lanes),
         "doc": trace.doc,
@@ -179,7 +180,9 @@ def _step_to_data(step: StepData) -> dict[str, Any]:
 
 def source_to_data(source: Source | None) -> dict[str, Any] | None:
     """Return the JSON data that identifies the model and the injected faults behind a trace."""
-    return None if source is None else {"place": source.place, "name": source.name, "faults": dict(source.faults)}
+    if source is None:
+        return None
+    return {"place": stored_path(source.place), "name": source.name, "faults": dict(source.faults)}
 
 
 def source_from_data(data: Mapping[str, Any]) -> Source | None:
@@ -223,7 +226,7 @@ def fault_from_data(data: Mapping[str, Any]) -> Fault:
 
 
 def _span_to_data(span: Span | None) -> dict[str, Any] | None:
-    return None if span is None else {**asdict(span), "path": portable_path(span.path)}
+    return None if span is None else asdict(stored_span(span))
 
 
 def _read_span(data: Mapping[str, Any]) -> Span | None:

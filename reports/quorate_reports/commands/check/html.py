@@ -17,6 +17,7 @@ from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import CheckResult, PropertyResult, action_labels
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated, run_to_bound
+from quorate.execution.trace_files.stored_paths import stored_command
 from quorate.language.model import Model
 from quorate.language.source.locations import is_library_path
 from quorate_reports.commands.check.plots import depth_histogram, proportion_bar
@@ -136,7 +137,7 @@ def check_to_html(
         levels=depth_histogram(result.levels),
         traces=views,
         data=embedded_json({view.name: view.data for view in views}),
-        reproduce=printable(reproduce),
+        reproduce=printable(stored_command(reproduce)),
         provenance=describe_provenance(() if model is None else _source_files(model)),
     )
 

@@ -7,6 +7,7 @@ from pathlib import Path
 from quorate.data.errors import UsageError
 from quorate.data.trace import Trace
 from quorate.execution.trace_files.load_trace import read_trace
+from quorate.execution.trace_files.stored_paths import with_local_paths
 from quorate.host import shell
 from quorate.language.loading.finder import resolve_model_file, split_spec
 from quorate.language.loading.git_revisions import open_model
@@ -34,7 +35,7 @@ def find_latest_trace_of(spec: str, errors: TextPage) -> Path:
     model = open_model(spec)
     for path in _saved_traces():
         try:
-            trace = read_trace(path)
+            trace = with_local_paths(read_trace(path), path)
         except UsageError:
             # A damaged trace matters only if it may belong to this model.
             if path.is_relative_to(default_out_folder(spec)):

@@ -14,6 +14,7 @@ from quorate.execution.explanation.explain_step import Attempt, why
 from quorate.execution.rerun_outcome import Still, Undecided
 from quorate.execution.trace_files.load_trace import read_trace
 from quorate.execution.trace_files.replay import TraceReplay, replay_in_any_text
+from quorate.execution.trace_files.stored_paths import with_local_paths
 from quorate.execution.trace_files.trace_file import trace_to_data
 from quorate.execution.trace_files.trace_model_lookup import is_shipped_model, resolve_trace_model
 from quorate.execution.trace_files.version_1 import with_current_node_names
@@ -45,10 +46,14 @@ TRACE_FORMATS: tuple[TraceFormat, ...] = get_args(TraceFormat)
 def show_trace(options: ShowOptions, page: TextPage, errors: TextPage) -> int:
     """Show a trace, or with `--why` explain a step in one of its states. Return the exit code."""
     path, spec = _locate_trace(options, errors)
-    trace = read_trace(path)
+    saved = read_trace(path)
+    trace = with_local_paths(saved, path)
     if options.why is not None:
         return _explain_step(options, page, errors, trace, spec)
     fmt = resolve_format(options, TRACE_FORMATS)
+    if fmt in ("json", "itf"):
+        # A converted trace must not depend on the directory in which it was converted.
+        trace = saved
     if options.shape is not None and fmt != "text":
         raise UsageError(f"--as {options.shape} cannot be used with --format {fmt}", hint="remove --as")
     replay = None

@@ -11,6 +11,7 @@ from markupsafe import Markup
 from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.trace import Trace
+from quorate.execution.trace_files.stored_paths import stored_command
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.loading.finder import split_spec
 from quorate_reports.commands.prove.validation import describe_reach
@@ -136,7 +137,7 @@ def render_suite_page(report: SuiteReport) -> str:
         provenance=describe_provenance(_source_files(report.outcomes)),
         tones=CSS_CLASSES,
         marks=VERDICT_MARKS,
-        reproduce=printable(report.reproduce),
+        reproduce=printable(stored_command(report.reproduce)),
         data=embedded_json({section.viewer.name: section.viewer.data for section in failures if section.viewer}),
     )
 

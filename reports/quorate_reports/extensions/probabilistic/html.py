@@ -7,6 +7,7 @@ from pathlib import Path
 
 from markupsafe import Markup
 
+from quorate.execution.trace_files.stored_paths import stored_command
 from quorate.extensions.probabilistic.results import ChanceResult
 from quorate.language.model import Model
 from quorate_reports.extensions.probabilistic.plots import plot_answer
@@ -53,5 +54,5 @@ def render_chance_html(result: ChanceResult, *, reproduce: str, model: Model) ->
         answers=answers,
         notes=truncation_notes(result),
         data=embedded_json({view.name: view.data for view in views}),
-        reproduce=printable(reproduce),
+        reproduce=printable(stored_command(reproduce)),
     )

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from html import escape
 from pathlib import Path
 
+from quorate.execution.trace_files.stored_paths import stored_command
 from quorate.extensions.repair.results import Mend, MendResult
 from quorate_reports.extensions.repair.text import describe_tradeoff, repair_headline, repair_notes
 from quorate_reports.html.jinja_env import render_page
@@ -36,7 +37,7 @@ def render_repair_page(result: MendResult, *, reproduce: str) -> str:
         headline=repair_headline(result),
         notes=repair_notes(result),
         changes=[_repair_view(change) for change in result.changes],
-        reproduce=printable(reproduce),
+        reproduce=printable(stored_command(reproduce)),
     )
 
 
