@@ -23,7 +23,7 @@ HERE = Path(__file__).parent
 QUORATE = [sys.executable, "-c", "from quorate_reports.cli.main import main; main()"]
 SIZES = {"1280": {"width": 1280, "height": 900}, "390": {"width": 390, "height": 844}}
 SCHEMES = ("light", "dark")
-PLACE = "?path=0.0.0.1"
+PLACE = "?path=start.take(w1).time_out.take(w2)"
 """The explorer position to capture: three steps in, and two steps before the violation."""
 
 

@@ -1,21 +1,23 @@
 """Step-by-step exploration of a model in native Python: follow a path, and list the enabled and disabled steps.
 
-A path is a tuple of indices: the first selects an initial state, and each later one a transition of the interpreter.
+A path is a tuple of names, such as `("start", "look(c1)")`: one for the initial state, and one for each step.
 """
 
 from __future__ import annotations
 
+import re
 from collections import OrderedDict
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any, TypeAlias
 
 from quorate.data.errors import ParameterError, UsageError
-from quorate.data.trace import Data, StepData, Trace
+from quorate.data.trace import Data, Trace
 from quorate.execution.explanation.explain_step import why
 from quorate.execution.explanation.property_read_set import variables_read
 from quorate.execution.native_run import Execution
 from quorate.execution.trace_building.participants import Participants
+from quorate.host.digest import digest
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, value_to_data
@@ -23,8 +25,12 @@ from quorate.language.transform.generated_steps import step_label, step_labels
 from quorate_reports.text.steps import format_assignment
 from quorate_reports.text.values import diff_states, format_short_call, format_step, printable
 
-ChoicePath: TypeAlias = tuple[int, ...]
+ChoicePath: TypeAlias = tuple[str, ...]
+NamedSteps: TypeAlias = tuple[tuple[str, Transition], ...]
 MAX_STEPS = 1000
+PLAIN_CALL = re.compile(r"[\w(),=]{1,48}")
+"""A call that is short and simple enough to name a step in a URL."""
+STALE_PATH_HINT = "the URL may belong to another version of the model, or to other parameters"
 MAX_CACHED_STATES = 4096
 """The number of states whose transitions are cached."""
 MAX_BLOCKED_REASONS = 3
@@ -77,43 +83,54 @@ class ModelExplorer:
     def __init__(self, model: Model) -> None:
         self.model = model
         self.initial_states = model._interpreter.initial_states()
+        self.starts = _with_names([Transition("start", {}, state) for state in self.initial_states])
         self._participants = Participants(model)
+        self._hidden = hidden_variables(model)
         read_sets = [variables_read(prop, model) for prop in model._meta.model_properties() if prop.kind != "reachable"]
         self._property_reads = tuple(dict.fromkeys(name for names in read_sets for name in names))
         # Keyed by raw values: states that differ only in version numbers compare equal but have different successors.
-        self._cache: OrderedDict[tuple[Any, ...], tuple[Transition, ...]] = OrderedDict()
+        self._cache: OrderedDict[tuple[Any, ...], NamedSteps] = OrderedDict()
 
     def __init_arguments__(self) -> tuple[tuple[Any, ...], dict[str, Any]]:
         """Return constructor arguments, so that a spawned process recomputes the states; see `quorate.host.pickler`."""
         return (self.model,), {}
 
-    def transitions(self, state: State) -> tuple[Transition, ...]:
+    def transitions(self, state: State) -> NamedSteps:
         key = state._values
         if key not in self._cache:
-            self._cache[key] = tuple(self.model._interpreter.transitions(state))
+            self._cache[key] = _with_names(list(self.model._interpreter.transitions(state)))
             if len(self._cache) > MAX_CACHED_STATES:
                 self._cache.popitem(last=False)
         return self._cache[key]
 
     def parse_path(self, text: str) -> ChoicePath:
-        """Parse a path such as `0.3.1`. Raises UsageError if it is malformed or too long."""
+        """Parse a path such as `start.look(c1)`. Raises UsageError if it is too long, or has a wrong position.
+
+        The URLs of Quorate 1.6 and earlier list positions, such as `0.3.1`. These are converted to names.
+        """
         parts = text.split(".")
-        if len(parts) > MAX_STEPS or not all(part.isascii() and part.isdigit() and len(part) <= 9 for part in parts):
-            raise UsageError("invalid path", hint="write step indices separated by dots, such as 0.3.1")
-        return tuple(map(int, parts))
+        if len(parts) > MAX_STEPS:
+            raise UsageError(f"the path has more than {MAX_STEPS:,} steps")
+        if not is_positional(text):
+            return tuple(parts)
+        path, steps = [], self.starts
+        for number, position in enumerate(map(int, parts)):
+            if position >= len(steps) or (state := steps[position][1].state) is None:
+                raise UsageError(f"step {number} of the path cannot be taken: the model has no step at {position}")
+            path.append(steps[position][0])
+            steps = self.transitions(state)
+        return tuple(path)
 
     def follow_path(self, path: ChoicePath) -> Execution:
         """Return the execution along a path. Raises UsageError if the model has no such path."""
-        if path[0] >= len(self.initial_states):
-            raise UsageError(f"initial state {path[0]} is out of range 0..{len(self.initial_states) - 1}")
-        run = Execution(self.initial_states[path[0]])
-        for position, index in enumerate(path[1:], start=1):
-            transitions = self.transitions(run.last_state)
-            if index >= len(transitions):
-                raise UsageError(f"step {position} of the path: index {index} must be less than {len(transitions)}")
-            step = transitions[index]
-            if step.state is None:
-                raise UsageError(f"step {position} of the path cannot be taken: {step.action} is pruned or fails")
+        start = dict(self.starts).get(path[0])
+        if start is None or start.state is None:
+            raise UsageError(f"the model has no initial state {path[0]}", hint=STALE_PATH_HINT)
+        run = Execution(start.state)
+        for number, name in enumerate(path[1:], start=1):
+            step = dict(self.transitions(run.last_state)).get(name)
+            if step is None or step.state is None:
+                raise UsageError(f"step {number} of the path, {name}, cannot be taken", hint=STALE_PATH_HINT)
             run = run.extended(step)
         return run
 
@@ -123,24 +140,21 @@ class ModelExplorer:
         # A transaction's step is disabled only because its client is elsewhere, or waits for a lock.
         names = [a.name for a in self.model._meta.actions if a.kind != "init" and a.name not in step_labels(self.model)]
         blocked = [self._explain_blocked(state, name) for name in names]
-        choices = sorted(self._step_choices(path, state), key=lambda step: (step.cut is not None, step.is_idle))
+        choices = [self.describe_step((*path, name), state, step) for name, step in self.transitions(state)]
+        choices.sort(key=lambda step: (step.cut is not None, step.is_idle))
         return NextStepMenu(tuple(choices), tuple(action for action in blocked if action.reasons))
 
-    def _step_choices(self, path: ChoicePath, state: State) -> Iterator[StepChoice]:
-        before = state.to_data()
-        hidden = hidden_variables(self.model)
-        for index, step in enumerate(self.transitions(state)):
-            call = format_short_call(step_label(self.model, step.action), _arguments_to_data(step))
-            if step.state is not None:
-                call = format_step(self._participants.step_data(step)) if step.title else call
-                visible = [diff for diff in diff_states(before, step.state.to_data()) if diff.variable not in hidden]
-                assignments = tuple(format_assignment(change) for change in visible)
-                yield StepChoice(call, (*path, index), assignments, is_idle=step.state._is_identical(state))
-            elif step.cut:
-                yield StepChoice(call, None, cut="" if step.span is None else printable(step.span.text()))
-            else:
-                message = "" if step.fault is None else step.fault.message
-                yield StepChoice(call, None, fault=printable(message))
+    def describe_step(self, path: ChoicePath, state: State, step: Transition) -> StepChoice:
+        """Return the call and the effect of a step from `state`. `path` ends with that step."""
+        call = format_short_call(step_label(self.model, step.action), _arguments_to_data(step))
+        if step.cut:
+            return StepChoice(call, None, cut="" if step.span is None else printable(step.span.text()))
+        if step.state is None:
+            return StepChoice(call, None, fault="" if step.fault is None else printable(step.fault.message))
+        call = format_step(self._participants.step_data(step)) if step.title else call
+        diffs = diff_states(state.to_data(), step.state.to_data())
+        assignments = tuple(format_assignment(diff) for diff in diffs if diff.variable not in self._hidden)
+        return StepChoice(call, path, assignments, is_idle=step.state._is_identical(state))
 
     def _explain_blocked(self, state: State, action: str) -> BlockedAction:
         try:
@@ -156,17 +170,16 @@ class ModelExplorer:
 
     def find_path(self, trace: Trace) -> ChoicePath | None:
         """Return the path that visits the states of a trace, or None if the model cannot follow the trace."""
-        start = trace.steps[0].state
-        path = [index for index, state in enumerate(self.initial_states) if state.to_data() == start][:1]
-        if not path:
-            return None
-        state = self.initial_states[path[0]]
-        for step in trace.steps[1:]:
-            taken = _match_transition(self.transitions(state), step)
-            if taken is None:
+        path, steps = [], self.starts
+        for number, wanted in enumerate(trace.steps):
+            for name, step in steps:
+                is_same_action = number == 0 or step.action == wanted.action
+                if is_same_action and step.state is not None and step.state.to_data() == wanted.state:
+                    path.append(name)
+                    steps = self.transitions(step.state)
+                    break
+            else:
                 return None
-            path.append(taken[0])
-            state = taken[1]
         return tuple(path)
 
     def trace(self, run: Execution) -> Trace:
@@ -175,14 +188,39 @@ class ModelExplorer:
 
 
 def format_path(path: ChoicePath) -> str:
-    return ".".join(map(str, path))
+    return ".".join(path)
 
 
-def _match_transition(transitions: Sequence[Transition], step: StepData) -> tuple[int, State] | None:
-    for index, edge in enumerate(transitions):
-        if edge.state is not None and edge.action == step.action and edge.state.to_data() == step.state:
-            return index, edge.state
-    return None
+def is_positional(path: str) -> bool:
+    return re.fullmatch(r"[0-9]{1,9}(\.[0-9]{1,9})*", path) is not None
+
+
+def _with_names(steps: Sequence[Transition]) -> NamedSteps:
+    """Name the steps from one state independently of their order, so that a saved URL never selects another step.
+
+    The name is the call. If that is long or has several outcomes, it is the action with a digest of the call and of the
+    variables in which the outcomes differ.
+    """
+    calls = [format_short_call(step.action, _arguments_to_data(step)).replace(", ", ",") for step in steps]
+    outcomes: dict[str, list[State]] = {call: [] for call in calls}
+    for call, step in zip(calls, steps, strict=True):
+        outcomes[call] += [] if step.state is None else [step.state]
+    varying = {call: varying_variables(states) for call, states in outcomes.items()}
+    named = []
+    for call, step in zip(calls, steps, strict=True):
+        # A pruned or failing step must not share its name with another outcome of its call.
+        outcome = [None] if step.state is None else [(key, step.state.to_data()[key]) for key in varying[call]]
+        name = call.removesuffix("()")
+        if outcome or not PLAIN_CALL.fullmatch(name):
+            name = f"{step.action.replace('.', '_')}~{digest(ascii([call, outcome]))[:8]}"
+        named.append((name, step))
+    return tuple(named)
+
+
+def varying_variables(states: Sequence[State]) -> list[str]:
+    """Return the variables that do not have the same value in all of `states`."""
+    data = [state.to_data() for state in states] if len(states) > 1 else [{}]
+    return [name for name in data[0] if any(other[name] != data[0][name] for other in data)]
 
 
 def _arguments_to_data(step: Transition) -> dict[str, Data]:

@@ -48,7 +48,7 @@ def watch(
     sources: dict[Path, bytes] = {}
     while True:
         # Read the files before checking, so that an edit made during the check is noticed.
-        sources = _read_files({*sources, *files, *(file for folder in folders for file in folder.glob("*.py"))})
+        sources = read_files({*sources, *files, *(file for folder in folders for file in folder.glob("*.py"))})
         if enable_ansi_escapes(page.stream):
             page.stream.write(CLEAR_SCREEN)
         code = run_reporting_errors(lambda: check(options), page=page, errors=errors, is_json=False, folder=None)
@@ -67,7 +67,7 @@ def _wait_for_change(before: dict[Path, bytes], interrupted: Callable[[], bool])
     """Poll until the file contents differ from `before`. Return False if Ctrl-C is pressed first."""
     current = before
     while not interrupted():
-        previous, current = current, _read_files(before)
+        previous, current = current, read_files(before)
         # Many editors truncate a file before writing it, so wait for two identical reads.
         if current == previous != before:
             return True
@@ -75,7 +75,7 @@ def _wait_for_change(before: dict[Path, bytes], interrupted: Callable[[], bool])
     return False
 
 
-def _read_files(files: Iterable[Path]) -> dict[Path, bytes]:
+def read_files(files: Iterable[Path]) -> dict[Path, bytes]:
     """Read each file; a missing or unreadable file counts as empty."""
     contents = {}
     for path in files:

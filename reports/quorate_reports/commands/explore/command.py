@@ -13,7 +13,7 @@ from starlette.applications import Starlette
 import quorate
 from quorate.data.errors import QuorateError, UsageError
 from quorate.data.nouns import pluralize
-from quorate.data.quantities import parse_seconds
+from quorate.data.quantities import parse_bytes, parse_seconds
 from quorate.data.results import CheckResult, Progress
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.parameter_sweeps import parse_parameters
@@ -35,6 +35,8 @@ from quorate_reports.text.console import BOLD, DIM, TextPage
 from quorate_reports.text.values import printable
 
 DEFAULT_CHECK_TIME = "60s"
+MAX_REQUEST_HEAD_BYTES = 2**20
+"""Enough for a URL that names every step of the longest path."""
 
 
 @dataclass(frozen=True)
@@ -56,14 +58,17 @@ class ExploreOptions:
         type=int_range(0, 65535),
     )
     max_time: str | None = max_time_option("Time limit for the background check.  [default: 60s]")
+    max_memory: str = option(
+        "--max-memory", "Memory limit for that check.  [default: 1GB]", default="1GB", metavar="SIZE"
+    )
     no_check: bool = option("--no-check", "Do not check the model in the background.", default=False)
 
 
 class BackgroundCheck:
     """A model check that runs in a daemon thread while the explorer is being served."""
 
-    def __init__(self, model: Model, max_time: float) -> None:
-        self.model, self.max_time = model, max_time
+    def __init__(self, model: Model, max_time: float, max_memory: int) -> None:
+        self.model, self.max_time, self.max_memory = model, max_time, max_memory
         self.progress: Progress | None = None
         self.result: CheckResult | None = None
         self.error: QuorateError | None = None
@@ -98,6 +103,7 @@ class BackgroundCheck:
                 self.model,
                 keep_going=True,
                 max_time=self.max_time,
+                max_memory=self.max_memory,
                 on_progress=record_progress,
                 interrupted=self._stopping.is_set,
             )
@@ -111,6 +117,7 @@ def serve_explorer(options: ExploreOptions, page: TextPage, interrupted: Callabl
     Raises UsageError if the port is unavailable, and LoadError or ParameterError if the model cannot be instantiated.
     """
     seconds = parse_seconds(options.max_time or DEFAULT_CHECK_TIME, "--max-time")
+    memory = parse_bytes(options.max_memory, "--max-memory")
     model = load_with_faults(options.model, options.faults)
     grid = parse_parameters(model, options.parameters)
     if grid.swept:
@@ -120,7 +127,7 @@ def serve_explorer(options: ExploreOptions, page: TextPage, interrupted: Callabl
     with ExitStack() as stack:
         listener = stack.enter_context(_open_listener(options.host, options.port))
         host, port = listener.getsockname()[:2]
-        check = None if options.no_check else BackgroundCheck(instance, seconds)
+        check = None if options.no_check else BackgroundCheck(instance, seconds, memory)
         get_status = (lambda: None) if check is None else check.status
         app = stack.enter_context(explorer_app(explorer, get_status, AllowedHosts.for_listener(host, options.host)))
         if check is not None:
@@ -168,6 +175,7 @@ def _run_uvicorn(app: Starlette, listener: socket.socket, interrupted: Callable[
             await super().shutdown(sockets)
 
     config = uvicorn.Config(app, log_level="warning", access_log=False, lifespan="off", ws="none", server_header=False)
+    config.h11_max_incomplete_event_size = MAX_REQUEST_HEAD_BYTES
     ExplorerServer(config).run(sockets=[listener])
 
 

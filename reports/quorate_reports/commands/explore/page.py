@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import urlencode
 
@@ -15,10 +15,17 @@ from quorate.data.results import CheckResult
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.execution.explanation.explain_property import explain_expression, explain_property
+from quorate.execution.explanation.state_milestones import state_milestones
 from quorate.execution.state_expression import StateExpression
 from quorate.language.model import Model
 from quorate.language.state import State
-from quorate_reports.html.interactive_walk import ChoicePath, ModelExplorer, format_path
+from quorate_reports.html.interactive_walk import (
+    ChoicePath,
+    ModelExplorer,
+    format_path,
+    is_positional,
+    varying_variables,
+)
 from quorate_reports.html.jinja_env import embedded_json, load_template, render_page
 from quorate_reports.html.state_table import build_state_tables
 from quorate_reports.html.trace_drawing import walk_to_inline_svg
@@ -82,23 +89,26 @@ class PageRequest:
     path: str
     expression: str
     status: CheckStatus | None
+    edited_files: tuple[str, ...] = ()
+    """The model's files that have changed since it was loaded."""
 
 
 def handle_request(explorer: ModelExplorer, request: PageRequest) -> tuple[int, str]:
     """Return the HTTP status code and the HTML body for a request."""
     try:
         if not request.is_page:
-            return 200, render_check_status(explorer, request.status, request.expression)
-        if not request.path and len(explorer.initial_states) != 1:
-            return 200, render_start_page(explorer, request.expression, request.status)
-        path = explorer.parse_path(request.path) if request.path else (0,)
-        return 200, render_state_page(explorer, path, request.expression, request.status)
+            return 200, render_check_status(explorer, request)
+        if not request.path and len(explorer.starts) != 1:
+            return 200, render_start_page(explorer, request)
+        return 200, render_state_page(explorer, request)
     except QuorateError as error:
-        return 404, render_error_page(explorer, error)
+        return 404, render_error_page(explorer, error, request)
 
 
-def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str, status: CheckStatus | None) -> str:
-    """Render the page for the state at the end of `path`. Raises UsageError if the model has no such path."""
+def render_state_page(explorer: ModelExplorer, request: PageRequest) -> str:
+    """Render the page for the state at the end of a path. Raises UsageError if the model has no such path."""
+    expression, status = request.expression, request.status
+    path = explorer.parse_path(request.path or "start")
     run = explorer.follow_path(path)
     trace = explorer.trace(run)
     last = len(run.steps)
@@ -106,13 +116,16 @@ def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str
     values = evaluate_properties(explorer.model, run.states)
     traces = () if status is None else (trace for trace in status.traces if trace.kind not in WITNESS_KINDS)
     failures = [route for route in map(explorer.find_path, traces) if route is not None]
-    calls = ["start" if len(explorer.initial_states) == 1 else f"start {path[0] + 1}"]
-    calls += [format_step(step) for step in trace.steps[1:]]
+    reached = [value.name for value in values if (value.kind, value.value) == ("reachable", "true")]
+    calls = ["start", *map(format_step, trace.steps[1:])]
     return _render_html(
         "explore.html",
         explorer.model,
         path=format_path(path),
+        named_url=explorer_url(path, expression) if is_positional(request.path) else None,
         length=len(path) - 1,
+        taken=explorer.describe_step(path, run.states[-2], run.steps[-1]) if last else None,
+        milestones=[*map(printable, state_milestones(explorer.model, run.last_state)), *reached],
         trail=[(index, call, explorer_url(path[: index + 1], expression)) for index, call in enumerate(calls)],
         back=explorer_url(path[:-1], expression) if len(path) > 1 else None,
         start=explorer_url((), expression),
@@ -126,52 +139,42 @@ def render_state_page(explorer: ModelExplorer, path: ChoicePath, expression: str
         answer=evaluate_expression(explorer.model, run.last_state, expression) if expression else None,
         drawing=walk_to_inline_svg(trace, is_violation=any(value.tone == "bad" for value in values)),
         data=embedded_json(state),
-        status=render_check_status(explorer, status, expression),
+        status=render_check_status(explorer, request),
         leads_to_violation=lambda target: any(route[: len(target)] == target for route in failures),
     )
 
 
-def render_start_page(explorer: ModelExplorer, expression: str, status: CheckStatus | None) -> str:
-    states = [state.to_data() for state in explorer.initial_states]
-    varying = [
-        name for name in explorer.model._meta.variables if any(state[name] != states[0][name] for state in states)
-    ]
-    choices = [
-        (
-            index + 1,
-            explorer_url((index,), expression),
-            ", ".join(f"{printable(name)} = {format_value(state[name])}" for name in varying),
-        )
-        for index, state in enumerate(states)
-    ]
-    return _render_html(
-        "start.html", explorer.model, starts=choices, status=render_check_status(explorer, status, expression)
-    )
+def render_start_page(explorer: ModelExplorer, request: PageRequest) -> str:
+    varying = varying_variables(explorer.initial_states)
+    choices = []
+    for (name, _), state in zip(explorer.starts, explorer.initial_states, strict=True):
+        values = (f"{printable(variable)} = {format_value(state.to_data()[variable])}" for variable in varying)
+        choices.append((explorer_url((name,), request.expression), ", ".join(values)))
+    return _render_html("start.html", explorer.model, starts=choices, status=render_check_status(explorer, request))
 
 
-def render_error_page(explorer: ModelExplorer, error: QuorateError) -> str:
-    return _render_html(
-        "error.html", explorer.model, message=printable(error.message), hint=printable(error.hint or "")
-    )
+def render_error_page(explorer: ModelExplorer, error: QuorateError, request: PageRequest) -> str:
+    # The server process renders this page too, where following the check's traces would have no time limit.
+    status = render_check_status(explorer, replace(request, status=None))
+    message, hint = printable(error.message), printable(error.hint or "")
+    return _render_html("error.html", explorer.model, message=message, hint=hint, status=status)
 
 
-def render_check_status(explorer: ModelExplorer, status: CheckStatus | None, expression: str = "") -> Markup:
-    """Render the HTML fragment with the background check's status and links to its traces."""
-    if status is None:
-        return Markup("")
+def render_check_status(explorer: ModelExplorer, request: PageRequest) -> Markup:
+    """Render the HTML fragment with the edited files, the background check's status and links to its traces."""
     links = []
-    for trace in status.traces:
-        path = explorer.find_path(trace)
-        if path is not None:
-            is_good = trace.kind in WITNESS_KINDS
-            links.append(TraceLink(trace_headline(trace), is_good, explorer_url(path, expression), format_path(path)))
-    return Markup(load_template("check_status.html").render(status=status, links=links))
+    for trace in request.status.traces if request.status else ():
+        if path := explorer.find_path(trace):
+            url = explorer_url(path, request.expression)
+            links.append(TraceLink(trace_headline(trace), trace.kind in WITNESS_KINDS, url, format_path(path)))
+    edited = printable(", ".join(request.edited_files))
+    return Markup(load_template("check_status.html").render(status=request.status, links=links, edited=edited))
 
 
 def explorer_url(path: ChoicePath, expression: str = "") -> str:
     """Return the URL of the page for `path`, preserving the expression being evaluated."""
     query = {name: text for name, text in (("path", format_path(path)), ("eval", expression)) if text}
-    return f"/?{urlencode(query)}" if query else "/"
+    return f"/?{urlencode(query, safe='(),=')}" if query else "/"
 
 
 def evaluate_expression(model: Model, state: State, text: str) -> EvalResult:

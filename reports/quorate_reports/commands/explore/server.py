@@ -18,6 +18,8 @@ from starlette.responses import HTMLResponse, PlainTextResponse, Response
 from starlette.routing import Route
 
 from quorate.data.errors import InternalError, UsageError
+from quorate.language.loading.importer import loaded_files
+from quorate_reports.commands.check.watch import read_files
 from quorate_reports.commands.explore.limited_worker import LimitedWorker
 from quorate_reports.commands.explore.page import CheckStatus, PageRequest, handle_request, render_error_page
 from quorate_reports.html.interactive_walk import ModelExplorer
@@ -101,18 +103,20 @@ def explorer_app(
     """Yield the web application, and stop its worker process on exit. The application is stateless: the URL determines
     the page. A request that needs more than `seconds` of CPU time gets a 503 response."""
     worker = LimitedWorker(partial(handle_request, explorer), seconds)
+    sources = loaded_files()
 
     async def respond(request: Request) -> Response:
         path, expression = (request.query_params.get(name, "").strip() for name in ("path", "eval"))
-        page_request = PageRequest(request.url.path == "/", path, expression, status())
+        edited = tuple(file.name for file, text in read_files(sources).items() if text != sources[file])
+        page_request = PageRequest(request.url.path == "/", path, expression, status(), edited)
         try:
             response = await asyncio.to_thread(worker.call, page_request)
         except InternalError as error:
-            response = 500, render_error_page(explorer, error)
+            response = 500, render_error_page(explorer, error, page_request)
         if response is None:
             hint = "try a cheaper expression" if expression else "try a smaller model"
             too_costly = UsageError(f"the request needs more than {seconds:g} s or too much memory", hint=hint)
-            response = 503, render_error_page(explorer, too_costly)
+            response = 503, render_error_page(explorer, too_costly, page_request)
         return HTMLResponse(response[1], response[0], SECURITY_HEADERS)
 
     with contextlib.closing(worker):

@@ -36,6 +36,21 @@ document.addEventListener("keydown", (event) => {
   if (event.key === "ArrowLeft" && back) back.click();
 });
 
+// Each step loads a new page, so the scroll position and the panels that the user toggled are kept in the session.
+const view = JSON.parse(sessionStorage.getItem("view")) ?? { top: 0, panels: {} };
+for (const panel of document.querySelectorAll("details[id]")) {
+  panel.open = view.panels[panel.id] ?? panel.open;
+  panel.firstElementChild.addEventListener("click", () => { view.panels[panel.id] = !panel.open; });
+}
+addEventListener("pagehide", () => sessionStorage.setItem("view", JSON.stringify({ ...view, top: scrollY })));
+const drawing = document.querySelector(".explorer .drawing");
+if (drawing) {
+  drawing.scrollTop = drawing.scrollHeight;
+  // The new page may be shorter than the last one.
+  document.body.style.minHeight = `${view.top + innerHeight}px`;
+  scrollTo({ top: view.top, behavior: "instant" });
+}
+
 // Fetch the status of the background check.
 async function refreshStatus() {
   const response = await fetch(`/beside${location.search}`);

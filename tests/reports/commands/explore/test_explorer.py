@@ -17,13 +17,15 @@ from urllib.parse import urlencode, urlsplit
 import pytest
 from playwright.sync_api import expect
 
+from quorate import Int, Model, Set, action
 from quorate.data.errors import Exit, UsageError
 from quorate.language.loading.finder import find_model
 from quorate_reports.commands.explore.server import AllowedHosts
 from quorate_reports.html.interactive_walk import ModelExplorer, format_path
 
 LOCKS = '''
-from quorate import Bool, Bound, Int, Map, Model, Node, Set, action, init, invariant, require, within
+from quorate import Bool, Bound, Int, Map, Model, Node, Set
+from quorate import action, init, invariant, milestone, reachable, require, within
 
 
 class Lock(Model):
@@ -63,14 +65,42 @@ class Anywhere(Lock):
     @init(x=Bool())
     def begin(self, x):
         self.saw = {c: x for c in self.Client}
+
+
+class Named(Lock):
+    @milestone("{c} holds the lock")
+    def holds(self, c):
+        return c in self.holders
+
+    @invariant
+    def holders_looked(self):
+        return all(self.saw[c] for c in self.Client if self.holds(c))
+
+    @reachable
+    def both_looked(self):
+        return all(self.saw[c] for c in self.Client)
+
+
+class Wide(Model):
+    x = Int(0, 40, init=0)
+    y = Int(0, 10**8, init=0)
+
+    @action(n=Int(0, 40))
+    def put(self, n):
+        self.x = n
+        self.y = (self.y * 41 + n) % 10**8
 '''
+WITH_NEW_ACTION = LOCKS.replace(
+    "    @action(c=Client)\n    def look",
+    "    @action()\n    def reset(self):\n        self.looks = 1\n\n    @action(c=Client)\n    def look",
+)
 DESK = {"width": 1280, "height": 900}
 PHONE = {"width": 390, "height": 844}
 
 
-def started(folder, model, *arguments):
+def started(folder, model, *arguments, source=LOCKS):
     """Start an explorer for a model in `locks.py` and return the process, with its URL as `address`."""
-    (folder / "locks.py").write_text(LOCKS)
+    (folder / "locks.py").write_text(source)
     program = "from quorate_reports.cli.main import main; main()"
     command = [sys.executable, "-c", program, "explore", f"locks.py:{model}", "--port", "0", *arguments]
     environment = {**os.environ, "XDG_CACHE_HOME": str(folder / "cache")}
@@ -95,8 +125,8 @@ def serve(tmp_path):
     """A function that starts an explorer and returns its URL. Teardown stops every explorer."""
     processes = []
 
-    def run(*arguments):
-        processes.append(started(tmp_path, *arguments))
+    def run(*arguments, **options):
+        processes.append(started(tmp_path, *arguments, **options))
         return processes[-1].address
 
     yield run
@@ -137,7 +167,7 @@ def get(url, **headers):
 
 def path_after(*calls):
     """Return the explorer path that takes the given action calls."""
-    walker, path = ModelExplorer(find_model("locks.py:Lock")()), (0,)
+    walker, path = ModelExplorer(find_model("locks.py:Lock")()), ("start",)
     for call in calls:
         state = walker.follow_path(path).last_state
         path = next(choice.path for choice in walker.next(path, state).choices if choice.path and choice.call == call)
@@ -156,8 +186,8 @@ def test_path_is_kept_in_url_across_reload_and_back(visit, address):
     page.get_by_role("link", name="take(c2)").click()
     path = path_after("look(c2)", "take(c2)")
     expect_path(page, path)
+    page.get_by_text("Variables, expressions").click()
     for _ in range(2):
-        page.get_by_text("Variables, expressions").click()
         expect(page.locator('tr[data-variable="holders"] td')).to_have_text(re.compile(r"\{c2\}$"))
         expect(page.locator(".trail li")).to_have_count(3)
         page.reload()
@@ -246,7 +276,7 @@ def test_multiple_initial_states_are_offered_as_choices(visit, serve):
     wanted = [f"Initial state {number} saw = {{c1: {saw}, c2: {saw}}}" for number, saw in ((1, False), (2, True))]
     expect(page.locator(".choice")).to_have_text(wanted)
     page.get_by_role("link", name="Initial state 2").click()
-    expect_path(page, (1,))
+    expect(page).to_have_url(re.compile(r"path=start~\w+$"))
     expect(page.locator('tr[data-variable="saw"] td')).to_have_text(["True", "True"])
 
 
@@ -268,6 +298,84 @@ def test_variables_are_filtered_by_name(visit, address):
     page.get_by_role("searchbox").fill("hold")
     rows = [row.get_attribute("data-variable") for row in page.locator("tr[data-variable]:visible").all()]
     assert rows == ["holders"]
+
+
+@pytest.mark.slow
+def test_saved_url_shows_same_run_after_model_gains_action(visit, serve):
+    page = visit(serve("Lock", "--no-check"))
+    page.get_by_role("link", name="look(c2)").click()
+    page.get_by_role("link", name="take(c2)").click()
+    expect(page.locator("h1")).to_have_text("After 2 steps")
+    page.goto(f"{serve('Lock', '--no-check', source=WITH_NEW_ACTION)}?{urlsplit(page.url).query}")
+    expect(page.locator("a.choice", has_text="reset()")).to_have_count(1)
+    expect(page.locator(".trail li")).to_have_text(["start", "look(c2)", "take(c2)"])
+
+
+@pytest.mark.slow
+def test_url_with_positions_opens_and_links_to_named_steps(visit, address):
+    page = visit(f"{address}?path=0.1.2")
+    expect(page.locator(".trail li")).to_have_text(["start", "look(c2)", "take(c2)"])
+    page.locator("#positional a").click()
+    expect_path(page, ("start", "look(c2)", "take(c2)"))
+    expect(page.locator("#positional")).to_have_count(0)
+
+
+@pytest.mark.slow
+def test_page_says_that_model_file_was_edited(visit, serve, tmp_path):
+    address = serve("Lock", "--no-check")
+    page = visit(address)
+    expect(page.locator("#edited")).to_have_count(0)
+    # The added lines move the guards that the page quotes.
+    (tmp_path / "locks.py").write_text(WITH_NEW_ACTION)
+    page.get_by_role("link", name="look(c1)").click()
+    expect(page.locator("#edited")).to_contain_text("locks.py changed")
+    expect(page.locator(".refused li")).to_have_text([re.compile(r"take\(c2\) needs self.saw"), re.compile("overflow")])
+    status, text = get(f"{address}?path=start.reset")
+    assert status == 404
+    assert 'id="edited"' in text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [DESK, PHONE], ids=["desk", "phone"])
+def test_step_keeps_scroll_position_and_panels_and_shows_its_result(visit, serve, size):
+    page = visit(f"{serve('Wide', '--no-check')}?path=start{'.put(1)' * 30}", viewport=size, reduced_motion="reduce")
+    page.get_by_text("Go back to a step").click()
+    step = page.locator("a.choice", has_text="put(30)")
+    step.evaluate("link => link.scrollIntoView({ block: 'center' })")
+    top = page.evaluate("scrollY")
+    assert top > 0
+    step.click()
+    expect(page.locator("#taken")).to_have_text(re.compile(r"put\(30\).*x = 30"))
+    page.wait_for_load_state()
+    assert page.evaluate("scrollY") == pytest.approx(top, abs=1)
+    expect(page.locator("#taken")).to_be_in_viewport(ratio=1)
+    expect(page.locator("#trail")).to_have_attribute("open", "")
+    expect(page.locator("#variables")).not_to_have_attribute("open", "")
+    page.evaluate("scrollTo(0, 0)")
+    expect(page.locator('.drawing [data-row="31"]')).to_be_in_viewport()
+
+
+@pytest.mark.slow
+def test_step_shows_milestones_without_violation(visit, serve):
+    page = visit(f"{serve('Named', '--no-check')}?path=start.look(c1)")
+    expect(page.locator("#milestones")).to_have_count(0)
+    page.get_by_role("link", name="look(c2)").click()
+    page.get_by_role("link", name="take(c2)").click()
+    expect(page.locator("#milestones span")).to_have_text(["◆ c2 holds the lock", "◆ both_looked"])
+
+
+@pytest.mark.slow
+def test_steps_that_change_nothing_are_folded(visit, address):
+    page = visit(f"{address}?path=start.look(c1)")
+    expect(page.locator("a.choice:visible code")).to_have_text(["look(c2)", "take(c1)", "count()"])
+    page.get_by_text("1 step changes nothing").click()
+    expect(page.locator("#idle a.choice:visible code")).to_have_text(["look(c1)"])
+
+
+@pytest.mark.slow
+def test_background_check_stops_at_max_memory(visit, serve):
+    page = visit(serve("Wide", "--max-memory", "2MB"))
+    expect(page.locator(".beside")).to_contain_text("memory limit of 2,000,000 bytes", timeout=60_000)
 
 
 def test_page_has_no_horizontal_overflow(visit, address):
@@ -336,7 +444,9 @@ def test_cross_origin_fetch_is_blocked(chromium, address):
     context.close()
 
 
-@pytest.mark.parametrize("path", ["1", "0.99", "x", "-1", "0..1", "0." * 2000 + "0", "٣", "9" * 20])
+@pytest.mark.parametrize(
+    "path", ["1", "0.99", "x", "-1", "0..1", "0." * 2000 + "0", "٣", "9" * 20, "start.take(c1)", "start.0"]
+)
 def test_invalid_path_returns_404(address, path):
     status, text = get(f"{address}?{urlencode({'path': path})}")
     assert status == 404
@@ -389,6 +499,7 @@ def test_port_in_use_is_usage_error(quorate, models):
         (("counters.py:Counter", "--host", "no.such.host.invalid"), Exit.USAGE),
         (("counters.py:Counter", "--port", "65536"), Exit.USAGE),
         (("counters.py:Counter", "--max-time", "soon"), Exit.USAGE),
+        (("counters.py:Counter", "--max-memory", "lots"), Exit.USAGE),
         (("counters.py:Nothing",), Exit.LOAD),
     ],
 )
@@ -407,12 +518,31 @@ def test_ctrl_c_during_startup_exits_cleanly(tmp_path):
 
 def test_path_indices_follow_native_transition_order(models):
     walker = ModelExplorer(find_model(f"{models}:Unsafe")())
-    run = walker.follow_path((0, 0, 0))
+    run = walker.follow_path(walker.parse_path("0.0.0"))
     assert [state.x for state in run.states] == [0, 1, 2]
-    assert walker.find_path(walker.trace(run)) == (0, 0, 0)
+    assert walker.find_path(walker.trace(run)) == ("start", "count", "count")
     with pytest.raises(UsageError):
-        walker.follow_path((0, 0, 0, 0, 0))
+        walker.parse_path("0.0.0.0.0")
     assert Counter(step.action for step in run.steps) == {"count": 2}
+
+
+def test_outcomes_of_one_call_keep_their_names_when_another_is_added():
+    def outcomes(values):
+        class Dice(Model):
+            faces = Set(Int(0, 3), init=values)
+            x = Int(0, 3, init=0)
+
+            @action()
+            def roll(self):
+                self.x = next(iter(self.faces))
+
+        walker = ModelExplorer(Dice())
+        return {name: step.state.x for name, step in walker.transitions(walker.initial_states[0])}
+
+    two, three = outcomes({2, 3}), outcomes({1, 2, 3})
+    assert sorted(three.values()) == [1, 2, 3]
+    assert two == {name: x for name, x in three.items() if x != 1}
+    assert outcomes({2}).keys().isdisjoint(three)
 
 
 def test_counterexample_round_trips_through_path():

@@ -71,7 +71,7 @@ def test_explorer_links_to_counterexample():
     playground = Playground()
     playground.check(JOBS, 80, lambda _: None)
     start = playground.explore(JOBS, 80, "", lambda _: None)["explorer"]
-    [path] = set(re.findall(r'class="chip bad" href="/\?path=([\d.]+)"', start))
+    [path] = set(re.findall(r'class="chip bad" href="/\?path=([^"]+)"', start))
     assert "charged_once fails here" in playground.explore(JOBS, 80, f"path={path}", lambda _: None)["explorer"]
 
 
