@@ -185,6 +185,9 @@ stage_wine() { locked apt .ci/wine; }
 stage_full() {
     need_venv
     prepare_test
-    [[ $1 != others ]] || prepare_etcd
+    if [[ $1 == others ]]; then
+        prepare_etcd
+        locked apt need firefox-esr
+    fi
     make test-full SHARD="$1"
 }

@@ -456,30 +456,51 @@ def violated(holding, trace):
 
 # The headless shell is preferred because it needs a third of the CPU time.
 CHROMIUM = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
+FIREFOX = ("firefox-esr", "firefox")
+
+
+def installed(programs):
+    """Return the path of the first of the programs that is installed, or skip the test."""
+    path = next(filter(None, map(shutil.which, programs)), None)
+    return path or pytest.skip(f"there is no such browser: apt-get install {programs[0]}")
 
 
 @pytest.fixture(scope="module")
-def chromium():
-    """The system's Chromium in headless mode. While it is open, Playwright's event loop blocks `asyncio.run`."""
-    program = next(filter(None, map(shutil.which, CHROMIUM)), None)
-    if program is None:
-        pytest.skip("there is no Chromium: apt-get install chromium-headless-shell")
+def playwright():
+    """The driver of the browsers. While it is open, its event loop blocks `asyncio.run`."""
     from playwright.sync_api import expect, sync_playwright
 
     expect.set_options(timeout=20_000)
-    with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=program, args=["--no-sandbox"])
-        yield browser
-        browser.close()
+    with sync_playwright() as driver:
+        yield driver
+
+
+@pytest.fixture(scope="module")
+def chromium(playwright):
+    with playwright.chromium.launch(executable_path=installed(CHROMIUM), args=["--no-sandbox"]) as launched:
+        yield launched
+
+
+@pytest.fixture(scope="module")
+def firefox(playwright):
+    # This channel drives an unpatched Firefox through WebDriver BiDi.
+    with playwright.firefox.launch(executable_path=installed(FIREFOX), channel="moz-firefox") as launched:
+        yield launched
+
+
+@pytest.fixture(params=["chromium", pytest.param("firefox", marks=pytest.mark.full)])
+def browser(request):
+    """Each headless browser. `parametrize("browser", ["chromium"], indirect=True)` restricts a test to one."""
+    return request.getfixturevalue(request.param)
 
 
 @pytest.fixture
-def visit(chromium):
+def visit(browser):
     """A function that opens a page. Teardown fails on console messages, page errors and non-local requests."""
     contexts, complaints, requests = [], [], []
 
     def opened(address: str, **options: object) -> object:
-        contexts.append(chromium.new_context(**options))
+        contexts.append(browser.new_context(**options))
         page = contexts[-1].new_page()
         page.set_default_timeout(20_000)
         page.on("console", lambda message: complaints.append(message.text))

@@ -15,6 +15,8 @@ from quorate_reports.commands.check.html import check_to_html
 PHONE = {"width": 390, "height": 844}
 DESK = {"width": 1280, "height": 900}
 LAST = 3
+# Playwright can neither disable scripts nor emulate media in an unpatched Firefox.
+chromium_only = pytest.mark.parametrize("browser", ["chromium"], indirect=True)
 
 
 @pytest.fixture
@@ -163,6 +165,7 @@ def test_lasso_navigation_wraps_around_loop(visit, loop_report, lasso):
 
 
 @pytest.mark.slow
+@chromium_only
 def test_report_is_readable_without_javascript(visit, report, trace):
     page = visit(report, java_script_enabled=False)
     assert page.locator("li.step:visible").count() == len(trace.steps)
@@ -236,6 +239,7 @@ def luminance(colour):
     return sum(map(int, re.findall(r"\d+", colour)[:3])) / 3
 
 
+@chromium_only
 def test_light_and_dark_themes_have_contrast(visit, report):
     page = visit(report)
     colors = "[getComputedStyle(document.body).backgroundColor, getComputedStyle(document.body).color]"

@@ -281,6 +281,7 @@ def test_multiple_initial_states_are_offered_as_choices(visit, serve):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("browser", ["chromium"], indirect=True)
 def test_explorer_works_without_javascript(visit, address):
     page = visit(address, java_script_enabled=False)
     page.get_by_role("link", name="look(c1)").click()

@@ -112,6 +112,12 @@ def serving(handler):
 
 
 @pytest.fixture
+def browser(chromium):
+    """Only Chromium: these tests are all `full`, but a required stage runs them."""
+    return chromium
+
+
+@pytest.fixture
 def address():
     """The URL of a local server for the built playground."""
     if not SITE.exists():
