@@ -48,7 +48,7 @@ if (drawing) {
   drawing.scrollTop = drawing.scrollHeight;
   // The new page may be shorter than the last one.
   document.body.style.minHeight = `${view.top + innerHeight}px`;
-  scrollTo({ top: view.top, behavior: "instant" });
+  if (!document.getElementById("positional")) scrollTo({ top: view.top, behavior: "instant" });
 }
 
 // Fetch the status of the background check.

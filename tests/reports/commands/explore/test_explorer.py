@@ -339,10 +339,10 @@ def test_page_says_that_model_file_was_edited(visit, serve, tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("size", [DESK, PHONE], ids=["desk", "phone"])
 def test_step_keeps_scroll_position_and_panels_and_shows_its_result(visit, serve, size):
-    page = visit(f"{serve('Wide', '--no-check')}?path=start{'.put(1)' * 30}", viewport=size, reduced_motion="reduce")
+    page = visit(f"{serve('Wide', '--no-check')}?path=start{'.put(1)' * 30}", viewport=size)
     page.get_by_text("Go back to a step").click()
     step = page.locator("a.choice", has_text="put(30)")
-    step.evaluate("link => link.scrollIntoView({ block: 'center' })")
+    step.evaluate("link => link.scrollIntoView({ block: 'center', behavior: 'instant' })")
     top = page.evaluate("scrollY")
     assert top > 0
     step.click()
@@ -352,7 +352,7 @@ def test_step_keeps_scroll_position_and_panels_and_shows_its_result(visit, serve
     expect(page.locator("#taken")).to_be_in_viewport(ratio=1)
     expect(page.locator("#trail")).to_have_attribute("open", "")
     expect(page.locator("#variables")).not_to_have_attribute("open", "")
-    page.evaluate("scrollTo(0, 0)")
+    page.evaluate("scrollTo({ top: 0, behavior: 'instant' })")
     expect(page.locator('.drawing [data-row="31"]')).to_be_in_viewport()
 
 
