@@ -145,7 +145,7 @@ def test_model_named_only_by_trace_is_never_run(edit, quorate):
                 outcome = quorate("show", trace_file, *arguments)
                 assert outcome.code == Exit.USAGE
                 # The hint gives the command that names the model explicitly.
-                assert spec in outcome.err.partition("help: ")[2]
+                assert spec.removeprefix("./") in outcome.err.partition("help: ")[2]
                 assert quorate("show", trace_file).code == 0
         assert quorate("test", "--workers", "1").code == Exit.USAGE
     assert not Path("ran").exists()
