@@ -5,6 +5,7 @@ A path is a tuple of names, such as `("start", "look(c1)")`: one for the initial
 
 from __future__ import annotations
 
+import json
 import re
 from collections import OrderedDict
 from collections.abc import Sequence
@@ -21,7 +22,7 @@ from quorate.host.digest import digest
 from quorate.language.display_hints import hidden_variables
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, value_to_data
-from quorate.language.transform.generated_steps import step_label, step_labels
+from quorate.language.transform.generated_steps import step_label, step_labels, transaction_of
 from quorate_reports.text.steps import format_assignment
 from quorate_reports.text.values import diff_states, format_short_call, format_step, printable
 
@@ -83,7 +84,7 @@ class ModelExplorer:
     def __init__(self, model: Model) -> None:
         self.model = model
         self.initial_states = model._interpreter.initial_states()
-        self.starts = _with_names([Transition("start", {}, state) for state in self.initial_states])
+        self.starts = _with_names(model, [Transition("start", {}, state) for state in self.initial_states])
         self._participants = Participants(model)
         self._hidden = hidden_variables(model)
         read_sets = [variables_read(prop, model) for prop in model._meta.model_properties() if prop.kind != "reachable"]
@@ -98,7 +99,7 @@ class ModelExplorer:
     def transitions(self, state: State) -> NamedSteps:
         key = state._values
         if key not in self._cache:
-            self._cache[key] = _with_names(list(self.model._interpreter.transitions(state)))
+            self._cache[key] = _with_names(self.model, list(self.model._interpreter.transitions(state)))
             if len(self._cache) > MAX_CACHED_STATES:
                 self._cache.popitem(last=False)
         return self._cache[key]
@@ -195,24 +196,27 @@ def is_positional(path: str) -> bool:
     return re.fullmatch(r"[0-9]{1,9}(\.[0-9]{1,9})*", path) is not None
 
 
-def _with_names(steps: Sequence[Transition]) -> NamedSteps:
+def _with_names(model: Model, steps: Sequence[Transition]) -> NamedSteps:
     """Name the steps from one state independently of their order, so that a saved URL never selects another step.
 
-    The name is the call. If that is long or has several outcomes, it is the action with a digest of the call and of the
-    variables in which the outcomes differ.
+    The name is the call. If that is long or has several outcomes, it is the action with a digest of its arguments and
+    of the variables in which the outcomes differ.
     """
-    calls = [format_short_call(step.action, _arguments_to_data(step)).replace(", ", ",") for step in steps]
+    # The generated name and the label of a transaction's step are positions too.
+    actions = [transaction_of(model, step.action) or step.action for step in steps]
+    calls = list(map(format_short_call, actions, map(_arguments_to_data, steps)))
     outcomes: dict[str, list[State]] = {call: [] for call in calls}
     for call, step in zip(calls, steps, strict=True):
         outcomes[call] += [] if step.state is None else [step.state]
     varying = {call: varying_variables(states) for call, states in outcomes.items()}
     named = []
-    for call, step in zip(calls, steps, strict=True):
+    for action, call, step in zip(actions, calls, steps, strict=True):
         # A pruned or failing step must not share its name with another outcome of its call.
         outcome = [None] if step.state is None else [(key, step.state.to_data()[key]) for key in varying[call]]
-        name = call.removesuffix("()")
+        name = call.removesuffix("()").replace(", ", ",")
         if outcome or not PLAIN_CALL.fullmatch(name):
-            name = f"{step.action.replace('.', '_')}~{digest(ascii([call, outcome]))[:8]}"
+            identity = json.dumps([_arguments_to_data(step), outcome], sort_keys=True)
+            name = f"{action.replace('.', '_')}~{digest(identity)[:8]}"
         named.append((name, step))
     return tuple(named)
 

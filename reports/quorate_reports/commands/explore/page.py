@@ -15,8 +15,8 @@ from quorate.data.results import CheckResult
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.execution.explanation.explain_property import explain_expression, explain_property
-from quorate.execution.explanation.state_milestones import state_milestones
 from quorate.execution.state_expression import StateExpression
+from quorate.execution.state_milestones import state_milestones
 from quorate.language.model import Model
 from quorate.language.state import State
 from quorate_reports.html.interactive_walk import (

@@ -11,7 +11,7 @@ from markupsafe import Markup
 from quorate.analyses.suite.behavior import BehaviorChange
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.trace import Trace
-from quorate.execution.trace_files.stored_paths import stored_command
+from quorate.execution.trace_files.stored_paths import stored_command, stored_path
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.loading.finder import split_spec
 from quorate_reports.commands.prove.validation import describe_reach
@@ -118,8 +118,8 @@ def render_suite_page(report: SuiteReport) -> str:
     return render_page(
         "suite.html",
         script="report.js",
-        title=printable(f"{report.result.name}: {report.headline}"),
-        suite=printable(report.result.name),
+        title=printable(f"{stored_path(report.result.name)}: {report.headline}"),
+        suite=printable(stored_path(report.result.name)),
         headline=printable(report.headline),
         style_of_answer=report.style,
         totals=count_checks(report),

@@ -543,6 +543,8 @@ def test_outcomes_of_one_call_keep_their_names_when_another_is_added():
     two, three = outcomes({2, 3}), outcomes({1, 2, 3})
     assert sorted(three.values()) == [1, 2, 3]
     assert two == {name: x for name, x in three.items() if x != 1}
+    # Users save these names, so they must not change between releases.
+    assert two["roll~7331dce3"] == 2
     assert outcomes({2}).keys().isdisjoint(three)
 
 

@@ -66,6 +66,12 @@ def test_model_is_found_from_another_directory_after_project_moved(quorate, proj
     assert [check["verdict"] for check in report["checks"]] == ["violated", "still"]
 
 
+def test_report_of_suite_has_no_absolute_path(quorate, project, tmp_path):
+    quorate("test", project / "quorate.toml")
+    [report] = tmp_path.rglob("test-report.html")
+    assert str(tmp_path) not in report.read_text()
+
+
 def test_trace_of_shipped_variant_names_its_file_by_package(quorate):
     assert quorate("check", "paxos:VotesBelowPromise", "--out", "out").code == Exit.SAFETY
     [file] = Path("out").glob("*.trace.json")

@@ -8,7 +8,7 @@ import pytest
 
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
-from quorate_reports.commands.explore.page import render_state_page
+from quorate_reports.commands.explore.page import PageRequest, render_state_page
 from quorate_reports.html.interactive_walk import ModelExplorer
 
 pytestmark = pytest.mark.slow
@@ -224,7 +224,8 @@ def test_why_takes_the_name_of_a_transaction(quorate):
 
 def test_explorer_has_no_generated_name():
     explorer = ModelExplorer(find_model("db.py:Switch")())
-    assert generated_names(*(render_state_page(explorer, (0,) * length, "", None) for length in (1, 2, 3, 4))) == []
+    requests = [PageRequest(True, path, "", None) for path in ("0", "0.0", "0.0.0", "0.0.0.0")]
+    assert generated_names(*(render_state_page(explorer, request) for request in requests)) == []
 
 
 def test_baseline_differences_have_no_generated_name(quorate):
