@@ -57,7 +57,7 @@ class LaneState:
         sources = " ".join(source for source, _ in trace.fault.values) if trace.fault else ""
         reads = {*trace.reads, *re.findall(r"\bself\.(\w+)", sources)}
         # The protocol's variables tell the story. A record of them is drawn only if it decides the verdict.
-        reads |= {source for name in reads for source in trace.history.get(name, ())}
+        reads |= {source for name in reads for source in self._recorded_sources(name)}
         for name in trace.history.keys() - {*self._requested, *(path[0] for path in trace.decided_by)}:
             self._variables.pop(name, None)
         read = [name for name in self._variables if name in reads and not self._requested]
@@ -80,6 +80,14 @@ class LaneState:
         self._positions = list(self._drawn_positions())
         self.shared = tuple(self._select_shared())
         self._shared_styles = [ValueStyle([tracked], self._nodes) for tracked in self.shared]
+
+    def _recorded_sources(self, name: str) -> Iterator[str]:
+        """Yield the variables that a history variable has recorded in this run: those that change with it."""
+        record = self._variables.get(name)
+        rows = [] if record is None else list(filter(record.changes_at, range(len(self._trace.steps))))
+        for source in self._trace.history.get(name, ()):
+            if source in self._variables and any(map(self._variables[source].changes_at, rows)):
+                yield source
 
     def values_at(self, row: int, lane_count: int, *, is_last: bool) -> tuple[tuple[LaneValue, ...], ...]:
         """Return the values on each lane after a row's step. The lanes of `shared` are the last ones."""
