@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
+from functools import cached_property
 from typing import TYPE_CHECKING, ClassVar
 
 from quorate.codegen.kernel import Kernel
@@ -165,10 +166,21 @@ class SearchEngine(ABC):
         return time.process_time() - self.start_cpu_time >= LONG_SEARCH_SECONDS
 
     def _should_optimize(self) -> bool:
-        """Return True once unoptimized code has run for as long as optimizing it would take. Whenever the search ends,
-        it has then cost at most about twice as much as with the better choice."""
-        seconds = time.process_time() - self.start_cpu_time
-        return self.kernel.code.quick and seconds >= max(LONG_SEARCH_SECONDS, self.kernel.optimize_seconds)
+        """Return True once unoptimized code has run for as long as optimizing it would take, in this search and in
+        earlier ones. They have then cost at most about twice as much as with the better choice."""
+        return self.kernel.code.quick and self._is_long_running() and self._usage() >= self.kernel.optimize_seconds
+
+    def _usage(self) -> float:
+        return self._earlier_usage + time.process_time() - self.start_cpu_time
+
+    @cached_property
+    def _earlier_usage(self) -> float:
+        return float(self.kernel.code.usage.read_json() or 0)
+
+    def _record_usage(self) -> None:
+        """Let a repetition of this finished search count its time toward optimization."""
+        if self._is_long_running():
+            self.kernel.code.usage.write_json(self._usage())
 
     def _optimize_kernel(self) -> None:
         start = time.perf_counter()

@@ -160,3 +160,25 @@ def test_compile_time_does_not_count_toward_max_time(searched, tmp_path, monkeyp
     monkeypatch.setattr(Kernel, "optimize", slowly)
     result = quorate.check(searched[0], properties=["full"], max_time=1.0, cache_dir=tmp_path)
     assert (seconds, result.states.left_on_queue) == ([1000.0], 0)
+
+
+@NOTHING
+def test_a_repeated_search_counts_its_earlier_runs_toward_optimization(searched, tmp_path, monkeypatch):
+    # Each search lasts one second on this clock, and optimizing takes two and a half.
+    def start(self, *args, **kwargs):
+        seconds[0] = 0.0
+        init(self, *args, **kwargs)
+        seconds[0] = 1.0
+
+    seconds, optimized, init = [0.0], [], engine.SearchEngine.__init__
+    clock = SimpleNamespace(perf_counter=time.perf_counter, process_time=lambda: seconds[0])
+    monkeypatch.delenv("QUORATE_NO_OPTIMIZE", raising=False)
+    monkeypatch.setattr(engine, "time", clock)
+    monkeypatch.setattr(engine.SearchEngine, "__init__", start)
+    monkeypatch.setattr(Kernel, "optimize_seconds", 2.5)
+    monkeypatch.setattr(Kernel, "optimize", lambda kernel: optimized.append(kernel))
+    has_optimized = []
+    for _ in range(3):
+        quorate.check(searched[0], properties=["full"], strategy="exact", cache_dir=tmp_path)
+        has_optimized.append(bool(optimized))
+    assert has_optimized == [False, False, True]

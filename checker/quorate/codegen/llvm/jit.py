@@ -48,6 +48,9 @@ class CompiledModule:
     module defines `INIT_FUNCTION`, that function runs once on load.
     """
 
+    usage = CacheEntry(None)
+    """The CPU seconds for which finished searches have run this code without optimization."""
+
     def __init__(self, *objects: bytes, quick: bool = False) -> None:
         """Load and link object code. Raise InternalError if it is rejected."""
         self.objects, self.quick = objects, quick
@@ -126,6 +129,8 @@ def compile_module(
     units = source.units() if quick else [source]
     objects = [optimized or _object_code(unit, cache_dir, quick=quick, unroll=unroll) for unit in units]
     code = CompiledModule(*objects, quick=quick)
+    if quick and cache_dir is not None:
+        code.usage = cache_entry(cache_dir, "usage", source.key)
     for unit in units:
         unit.prepare(code)
     return code
