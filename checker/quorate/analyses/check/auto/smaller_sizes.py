@@ -1,20 +1,13 @@
-"""Searches of smaller instances of a model, which find most bugs sooner. They never make a check pass.
-
-The numbers of nodes stay. First the late messages are limited, and then all bounds and pruning capacities start at
-their lowest values, and are raised in turn. A size that exceeds the budget is tried again once the budget has grown.
-"""
+"""Searches of a model with lower bounds and the same nodes, which find most bugs sooner but never pass a check."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, TypeAlias
 
-from quorate.analyses.check.auto.related_models import (
-    replay_as_declared,
-    replay_lasso_as_declared,
-)
+from quorate.analyses.check.auto.related_models import replay_as_declared, replay_lasso_as_declared
 from quorate.analyses.check.auto.side_engine import SideEngine
 from quorate.analyses.check.auto.work import GRAPH_FACTOR, PER_COVERING_UNIT, SECOND, SearchMeter
 from quorate.analyses.check.size_advice import late_limits, lower_values
@@ -25,7 +18,6 @@ from quorate.data.errors import LoadError, ParameterError, UsageError
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.reasons.size_advice import FinishedSize, PruneWhenFull, SizeAdvice
 from quorate.data.results import PropertyResult
-from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Violated
 from quorate.language.fair_loss import implicitly_lossy_networks
 from quorate.language.inspection.active_assumptions import satisfies_assumptions
@@ -50,59 +42,45 @@ def _is_within(size: Size, other: Size) -> bool:
     return all(size.get(name, math.inf) <= value for name, value in other.items())
 
 
-class SmallerSizesEngine(SideEngine):
-    method = "a search of a smaller size"
-    work = 0.1 * SECOND
+class SizeOrder:
+    """The sizes to search: each limit on late messages, then a climb from the lowest bounds and pruning capacities.
 
-    def __init__(self, exact: Exploration, answers: dict[str, PropertyResult]) -> None:
-        super().__init__(exact, answers)
-        self._properties = {prop.name for prop in exact.selected if prop.kind not in KINDS_WITHOUT_LASSOS}
-        self._ranges = lower_values(exact.model)
-        self._late_sizes: list[Size] = [{f"{limit.network}.late": limit.late} for limit in late_limits(exact.model)]
-        self._starts = [*self._late_sizes, {name: values[0] for name, values in self._ranges.items()}]
-        """The sizes that are yet to get the current budget."""
-        self._raises: list[Size] = []
-        self._budget: float = FIRST_BUDGET
-        self._too_large: list[Size] = []
-        """The sizes that wait for the next budget."""
+    A climb raises one value at a time. The sizes that exceed the `budget` start the next round, which has a larger one.
+    """
+
+    def __init__(self, late_sizes: Sequence[Size], ranges: Mapping[str, range]) -> None:
+        self.budget: float = FIRST_BUDGET
+        self._ranges = ranges
+        self._starts = [*late_sizes, {name: values[0] for name, values in ranges.items()}]
+        self._candidates: list[Size] = []
         self._done: list[Size] = []
-        self._finished: list[FinishedSize] = []
-        """The sizes without a violation that no other one exceeds."""
-        self._is_liveness_too_large = False
-        """True if, within the current budget, only covering has finished some size."""
-        self._is_idle = False
-        """True if no action fired at the latest finished size."""
+        self._too_large: list[Size] = []
 
-    # -- the order of the sizes
+    def __iter__(self) -> Iterator[Size]:
+        """Yield the sizes. The caller must `report` on each one before it takes the next."""
+        while self._starts:
+            for start in filter(self._is_new, self._starts):
+                if self._exceeds_budget(start):
+                    self._too_large.append(start)
+                else:
+                    yield from self._climb_from(start)
+            self._starts, self._too_large = self._too_large, []
+            self.budget *= BUDGET_GROWTH
 
-    def _advance(self) -> None:
-        size = self._next_size()
-        if size is None:
-            self.close()
-        elif self._search(size):
+    def _climb_from(self, start: Size) -> Iterator[Size]:
+        self._candidates = [start]
+        while self._candidates:
+            size = self._candidates.pop(0)
+            if self._is_new(size) and not self._exceeds_budget(size):
+                yield size
+
+    def report(self, size: Size, *, is_done: bool, is_idle: bool) -> None:
+        """Continue the climb with the raises of a size that is done, and otherwise with the remaining candidates."""
+        if is_done:
             self._done.append(size)
-            self._raises = self._raised(size)
+            self._candidates = self._raises(size, is_idle)
         else:
             self._too_large.append(size)
-
-    def _next_size(self) -> Size | None:
-        """Return a raise of the latest size, or else the next start. Once neither is left, the budget grows."""
-        while self._raises:
-            size = self._raises.pop(0)
-            if self._is_new(size) and not self._exceeds_budget(size):
-                return size
-        while self._starts or self._too_large:
-            if not self._starts:
-                self._starts, self._too_large = self._too_large, []
-                self._budget *= BUDGET_GROWTH
-                self._is_liveness_too_large = False
-            size = self._starts.pop(0)
-            if not self._is_new(size):
-                continue
-            if not self._exceeds_budget(size):
-                return size
-            self._too_large.append(size)
-        return None
 
     def _is_new(self, size: Size) -> bool:
         # The empty size is the declared one, which is left to the exact search.
@@ -111,17 +89,40 @@ class SmallerSizesEngine(SideEngine):
     def _exceeds_budget(self, size: Size) -> bool:
         return any(_is_within(other, size) for other in self._too_large)
 
-    def _raised(self, size: Size) -> list[Size]:
+    def _raises(self, size: Size, is_idle: bool) -> list[Size]:
         """Return the sizes that raise one value, those first that are closest to their lowest."""
         names = [name for name in self._ranges if name in size]
         names.sort(key=lambda name: self._ranges[name].index(size[name]))
-        if self._is_idle:
-            # The first broadcast may not fit.
+        if is_idle:
+            # No action fired, perhaps because the first broadcast does not fit.
             names.sort(key=lambda name: not name.endswith(".capacity"))
         raised = ({**size, name: size[name] + 1} for name in names)
         return [{name: value for name, value in larger.items() if value in self._ranges[name]} for larger in raised]
 
-    # -- the search of one size
+
+class SmallerSizesEngine(SideEngine):
+    method = "a search of a smaller size"
+    work = 0.1 * SECOND
+
+    def __init__(self, exact: Exploration, answers: dict[str, PropertyResult]) -> None:
+        super().__init__(exact, answers)
+        self._properties = {prop.name for prop in exact.selected if prop.kind not in KINDS_WITHOUT_LASSOS}
+        self._late_sizes: list[Size] = [{f"{limit.network}.late": limit.late} for limit in late_limits(exact.model)]
+        self._order = SizeOrder(self._late_sizes, lower_values(exact.model))
+        self._sizes = iter(self._order)
+        self._finished: list[FinishedSize] = []
+        """The sizes without a violation that no other one exceeds."""
+        self._too_little_for_liveness: float = 0
+        """The largest budget with which some size was finished for safety, but not for liveness."""
+        self._is_idle = False
+        """True if no action fired at the latest finished size."""
+
+    def _advance(self) -> None:
+        if (size := next(self._sizes, None)) is None:
+            self.close()
+        else:
+            is_done = self._search(size)
+            self._order.report(size, is_done=is_done, is_idle=self._is_idle)
 
     def _search(self, size: Size) -> bool:
         """Search one size. Return False if a larger budget may show more."""
@@ -136,8 +137,9 @@ class SmallerSizesEngine(SideEngine):
                 return self._search_properties(size, build, selected)
             # Covering is much faster for safety alone, and so decides which sizes are too large.
             is_done = self._search_properties(size, build, safety)
-            if is_done and not self._is_liveness_too_large:
-                self._is_liveness_too_large = not self._search_properties(size, build, selected)
+            tries_liveness = is_done and self._order.budget > self._too_little_for_liveness
+            if tries_liveness and not self._search_properties(size, build, selected):
+                self._too_little_for_liveness = self._order.budget
             return is_done
         except (LoadError, ParameterError, UsageError):
             # The declarations rule this size out.
@@ -148,7 +150,7 @@ class SmallerSizesEngine(SideEngine):
         limits = self._remaining_limits()
         options = SearchOptions(limits, given.interrupted, threads=1, symmetry=given.symmetry, with_advice=False)
         if covering_applies(build, selected):
-            return CoverRun(build, selected, options, self._budget / PER_COVERING_UNIT)
+            return CoverRun(build, selected, options, self._order.budget / PER_COVERING_UNIT)
         needs_graph = any(prop.is_temporal for prop in selected)
         skips_transient = build.model._meta.late_bound is not None and not needs_graph
         run = Exploration(build, selected, options, skips_transient=skips_transient, may_compact=not needs_graph)
@@ -157,7 +159,7 @@ class SmallerSizesEngine(SideEngine):
 
         def enforce_budget() -> None:
             self.work = spent + meter.read()
-            if meter.total > self._budget:
+            if meter.total > self._order.budget:
                 raise StopAtLimit(LimitReached("states", run.search.store.count))
 
         run.search.on_block = enforce_budget
@@ -176,7 +178,9 @@ class SmallerSizesEngine(SideEngine):
             verdicts = run.finish(stopped).verdicts
             safety, implicit = verdicts.replay_safety(deadlock=False)
             failures = [item.verdict.trace for item in (*safety, *implicit) if isinstance(item.verdict, Violated)]
-            self._replay_safety(failures)
+            for trace in failures:
+                replayed = replay_as_declared(self.exact, trace).results
+                self._answer(item for item in replayed if isinstance(item.verdict, Violated))
             if failures or stopped is not None:
                 return bool(failures)
             liveness = verdicts.decide_liveness()
@@ -187,19 +191,12 @@ class SmallerSizesEngine(SideEngine):
                 self._record(size, run, safety, liveness)
             return True
 
-    def _replay_safety(self, failures: Sequence[Trace]) -> None:
-        for trace in failures:
-            results = replay_as_declared(self.exact, trace).results
-            self._answer(item for item in results if isinstance(item.verdict, Violated))
-
     def _replay_liveness(self, results: Sequence[PropertyResult]) -> None:
         declared = {prop.name: prop for prop in self.exact.selected}
         for item in results:
             if isinstance(item.verdict, Violated):
                 trace = replay_lasso_as_declared(self.exact, declared[item.name], item.verdict.trace)
                 self._answer([] if trace is None else [replace(item, verdict=Violated(trace))])
-
-    # -- advice
 
     def _record(
         self, size: Size, run: SearchRun[Any], safety: Sequence[PropertyResult], liveness: Sequence[PropertyResult]
@@ -235,9 +232,8 @@ class SmallerSizesEngine(SideEngine):
 
         # Among equals, the latest sizes needed the largest budgets.
         latest_first = self._finished[::-1]
-        ranked = sorted(latest_first, key=rank)
         edits = tuple(edit for edit in advice.edits if isinstance(edit, PruneWhenFull))
-        return replace(advice, edits=edits, finished=tuple(ranked[:MAX_REPORTED_SIZES]))
+        return replace(advice, edits=edits, finished=tuple(sorted(latest_first, key=rank)[:MAX_REPORTED_SIZES]))
 
 
 def _supersedes(size: FinishedSize, other: FinishedSize) -> bool:
