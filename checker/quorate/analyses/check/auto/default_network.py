@@ -17,9 +17,9 @@ from quorate.analyses.check.auto.related_models import (
     consuming_networks,
     may_be_default,
     replay_as_declared,
-    with_networks,
+    without_bounds,
 )
-from quorate.analyses.check.auto.relaxation import WITHOUT_BOUNDS, relaxed_build
+from quorate.analyses.check.auto.relaxation import relaxed_build
 from quorate.analyses.check.auto.work import SECOND
 from quorate.analyses.cover.refusals import covering_applies
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
@@ -44,7 +44,6 @@ from quorate.search.cover.plan import plan_covering
 from quorate.search.exploration import Exploration
 from quorate.search.verdicts import CheckResultBuilder
 
-AS_DEFAULT = {"form": "set", "order": "any", "loss": False, "capacity": None, **WITHOUT_BOUNDS}
 WORK_BEFORE_BOOST = 5 * SECOND
 """Until then the other engines keep their shares, because they find most bugs early."""
 WAITING_WORK = 0.05 * SECOND
@@ -76,7 +75,7 @@ def _as_default(build: ModelBuild, names: tuple[str, ...], selected: tuple[str, 
 
 
 def _if_monotone(declared: ModelBuild, names: tuple[str, ...], selected: tuple[str, ...]) -> ModelBuild | None:
-    build = with_networks(declared, dict.fromkeys(names, AS_DEFAULT))
+    build = without_bounds(declared, names, as_default=True)
     properties = _properties_of(build, selected)
     if not covering_applies(build, properties):
         return None
@@ -178,9 +177,8 @@ class DefaultNetworkEngine(CoveringEngine):
     def advise(self, advice: SizeAdvice) -> SizeAdvice:
         if self._obstacle is not None:
             return replace(advice, obstacle=self._obstacle)
-        if not self._holds or not (networks := self._overflowing_networks()):
-            return advice
-        if any(may_be_default(self.exact.model, name) for name in networks):
+        networks = self._overflowing_networks()
+        if not self._holds or not networks or any(may_be_default(self.exact.model, name) for name in networks):
             return advice
         return replace(advice, obstacle=None, edits=(PruneWhenFull(tuple(networks)),))
 

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import copy
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
 from dataclasses import replace
 from itertools import groupby
@@ -46,13 +45,15 @@ def may_be_default(model: Model, name: str) -> bool:
     return isinstance(declared, Network) and declared._may_be_set
 
 
-def with_networks(build: ModelBuild, attributes: Mapping[str, Mapping[str, object]]) -> ModelBuild:
-    """Return the build of a model in which the declarations of some networks have other attributes."""
-    declarations = {name: copy.copy(build.model._declared[name]) for name in attributes}
-    for name, declaration in declarations.items():
-        vars(declaration).update(attributes[name])
-    derived = derive_model(type(build.model), declarations)
+def with_members(build: ModelBuild, members: Mapping[str, object]) -> ModelBuild:
+    derived = derive_model(type(build.model), members)
     return ModelBuild(derived(**build.model._meta.parameters_in_use), build.cache_dir)
+
+
+def without_bounds(build: ModelBuild, names: Iterable[str], *, as_default: bool) -> ModelBuild:
+    """Return the build of a model in which some networks prune no step, and with `as_default` are default networks."""
+    networks = {name: net for name in names if isinstance(net := build.model._declared[name], Network)}
+    return with_members(build, {name: net._without_bounds(as_default=as_default) for name, net in networks.items()})
 
 
 class ReplayedRun(NamedTuple):

@@ -19,7 +19,7 @@ from collections.abc import Collection, Iterator
 from types import FunctionType
 from typing import Any
 
-from quorate.analyses.check.auto.related_models import with_networks
+from quorate.analyses.check.auto.related_models import with_members, without_bounds
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_inits
@@ -28,14 +28,10 @@ from quorate.compiler.speculation_safety import may_fail
 from quorate.data.errors import Span
 from quorate.language.actions import ActionDeclaration, require, within
 from quorate.language.code_analysis.call_graph import CallGraph, function_tree
-from quorate.language.model import derive_model
 from quorate.language.properties.base import Property
 from quorate.language.source.locations import node_span
 from quorate.language.source.scopes import nonlocal_value
 from quorate.language.transform.generated_functions import compile_function
-
-WITHOUT_BOUNDS = {"late": None, "_asks_for_duplicates": False, "_prunes_when_full": False}
-"""The attributes of a network for which the compiler generates no code that reads it."""
 
 
 def relaxed_build(build: ModelBuild, networks: tuple[str, ...], selected: Collection[str]) -> ModelBuild | None:
@@ -47,12 +43,12 @@ def relaxed_build(build: ModelBuild, networks: tuple[str, ...], selected: Collec
     probe = _Rewriter(build, networks, is_probe=True)
     if not probe.overrides or not _keeps_every_run(probe, selected):
         return None
-    return _Rewriter(build, networks, is_probe=False).derived_build()
+    return with_members(build, _Rewriter(build, networks, is_probe=False).overrides)
 
 
 def _keeps_every_run(probe: _Rewriter, selected: Collection[str]) -> bool:
     """Return True if the probe reads the networks only to receive, and in omitted conjuncts that cannot fail."""
-    build = with_networks(probe.derived_build(), dict.fromkeys(probe.networks, WITHOUT_BOUNDS))
+    build = without_bounds(with_members(probe.build, probe.overrides), probe.networks, as_default=False)
     properties = [prop for prop in build.model._meta.model_properties() if prop.name in selected]
     for system in build.system(properties), compile_inits(build.model):
         steps = tuple((action.body, action.choices[action.receives is not None :]) for action in system.actions)
@@ -103,11 +99,6 @@ class _Rewriter(ast.NodeTransformer):
                     self._rewrite(name, method, is_constraint=True)
                 case ActionDeclaration(body=FunctionType() as method) | (FunctionType() as method):
                     self._rewrite(name, method, is_constraint=False)
-
-    def derived_build(self) -> ModelBuild:
-        model = self.build.model
-        derived = derive_model(type(model), self.overrides)
-        return ModelBuild(derived(**model._meta.parameters_in_use), self.build.cache_dir)
 
     def _rewrite(self, name: str, method: FunctionType, *, is_constraint: bool) -> None:
         original = function_tree(method)
