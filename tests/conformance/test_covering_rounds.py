@@ -441,7 +441,7 @@ def test_a_dead_field_is_not_a_round_variable():
 
 def test_a_limit_drops_a_finding_that_a_reset_may_have_caused(monkeypatch):
     def stop_after_a_finding(space):
-        if space.is_running and space.cover.engine.log.findings:
+        if space.phase == "turns" and space.cover.engine.log.findings:
             raise StopAtLimit(LimitReached("states", space.state_count))
 
     monkeypatch.setattr("quorate.search.cover.search.MAX_WORK_PER_POLL", 1)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import cached_property
 
-from quorate.analyses.cover.forced_steps import ForcedSteps
+from quorate.analyses.cover.forced_steps import CanRest, ForcedSteps
 from quorate.analyses.cover.second_opinion import SEED, disagree, walk_block
 from quorate.analyses.simulate.walks import Walker
 from quorate.execution.conditions import condition_holds
@@ -59,11 +59,11 @@ class FairRunAuditor:
         """Take forced steps until a run can rest. Return None if it reaches a bound, cycles, or takes too long."""
         states = [state]
         while self.forced.work < 2 * MAX_WORK:
-            steps, can_rest = self.forced.from_state(states[-1])
-            if can_rest:
+            outcome = self.forced.from_state(states[-1])
+            if isinstance(outcome, CanRest):
                 return states
             earlier = set(states)
-            for step in steps:
+            for step in outcome.steps:
                 # An earlier step may have disabled this one.
                 if (taken := self.forced.take(step, states[-1])) is not None and taken.state is not None:
                     states.append(taken.state)

@@ -2,12 +2,17 @@
 
 They complete a counterexample of the covering search, and test its passes. Each step first runs on a state that has
 only the message that it receives, so its cost does not depend on the size of the network.
+
+A *local state* is a state without the messages in its channels. A step *stays* if it only sends, and otherwise leaves
+the local state or is pruned. A *duty* is a fairness group, with the message (or None) that its steps receive. Under
+loss, it is *due* if it needs no message, or one that is sent forever. A run *discharges* it by taking one of its steps.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping
+from functools import cache
 from typing import Any, NamedTuple
 
 from quorate.execution.conditions import violated_constraint
@@ -26,13 +31,23 @@ class ChannelMessage(NamedTuple):
 
 
 class ForcedStep(NamedTuple):
-    """A step that may change the state. If it `stays`, it only adds the messages `sent`, of which it has some."""
+    """A step of a fair action. `sent` has the new messages of a step that `stays`, and is empty for any other."""
 
     received: ChannelMessage | None
     transition: Transition
     duty: Hashable
     stays: bool
     sent: tuple[ChannelMessage, ...]
+
+
+class CanRest(NamedTuple):
+    sends: list[ForcedStep]
+    """The steps, all of which stay, with which a fair run remains in the local state forever."""
+
+
+class MustLeave(NamedTuple):
+    steps: list[ForcedStep]
+    """The steps that leave the local state, each after the sends that produce its message."""
 
 
 class ForcedSteps:
@@ -43,16 +58,14 @@ class ForcedSteps:
         self.channels = channels
         self.poll = poll
         self.has_loss = bool(fair_loss_networks(model._meta.variables))
-        self.fair_actions = [
-            action for action in model._meta.actions if any(action.name in s.actions for s in model._meta.fairness)
-        ]
+        fair_names = {name for spec in model._meta.fairness for name in spec.actions}
+        self.fair_actions = [action for action in model._meta.actions if action.name in fair_names]
         self.work = 0
         """The number of steps that have been run."""
-        self._steps: dict[tuple[State, ChannelMessage | None], list[ForcedStep]] = {}
+        self._fair_steps = cache(lambda local, message: list(self._run_fair_steps(local, message)))
 
-    def from_state(self, state: State) -> tuple[list[ForcedStep], bool]:
-        """Return the sends with which a fair run can stay in a local state forever, and True. If there is no such run,
-        return the steps that leave the local state, each after the sends that it needs, and False."""
+    def from_state(self, state: State) -> CanRest | MustLeave:
+        """Decide whether a fair run can remain in the local state of `state` forever."""
         local = self._with_messages(state, ())
         steps = []
         cause: dict[ChannelMessage | None, ForcedStep | None] = {None: None}
@@ -68,10 +81,10 @@ class ForcedSteps:
                         queue.append(sent)
         leaving = [step for step in steps if not step.stays]
         if self.has_loss and (sends := _discharging_sends(steps)) is not None:
-            return sends, True
+            return CanRest(sends)
         if not leaving:
-            return steps, True
-        return [link for step in leaving for link in _chain_to(step, cause)], False
+            return CanRest(steps)
+        return MustLeave([link for step in leaving for link in _chain_to(step, cause)])
 
     def take(self, step: ForcedStep, state: State) -> Transition | None:
         """Take a step from a whole state. Return None if it is not enabled, or if a bound or an error ends it."""
@@ -84,7 +97,7 @@ class ForcedSteps:
         return taken
 
     def come_to_rest(self, state: State, sends: list[ForcedStep]) -> tuple[list[Transition], list[Transition]]:
-        """Return the steps after which a run rests, given the sends from `from_state`, and the steps of its loop."""
+        """Return the steps after which a run rests, given the sends of a `CanRest`, and the steps of its loop."""
         run = _GrowingRun(self, state)
         local = self._with_messages(state, ())
         resent = {message for step in sends for message in step.sent}
@@ -101,11 +114,6 @@ class ForcedSteps:
                 run.lose(step.sent[0])
                 run.take(step)
         return run.steps[:stem], run.steps[stem:]
-
-    def _fair_steps(self, local: State, message: ChannelMessage | None) -> list[ForcedStep]:
-        if (local, message) not in self._steps:
-            self._steps[local, message] = list(self._run_fair_steps(local, message))
-        return self._steps[local, message]
 
     def _run_fair_steps(self, local: State, message: ChannelMessage | None) -> Iterator[ForcedStep]:
         before = self._with_messages(local, () if message is None else (message,))
@@ -179,8 +187,8 @@ def _chain_to(last: ForcedStep, cause: Mapping[ChannelMessage | None, ForcedStep
 
 
 def _discharging_sends(steps: list[ForcedStep]) -> list[ForcedStep] | None:
-    """Choose one send for each duty that is due, in an order in which they are enabled. Return None if that is
-    impossible. `search/cover/convergence/fair_loss.py` explains the terms."""
+    """Discharge each due duty with a step that stays. Return those in an order in which they are enabled, or None if
+    that is impossible. A message is *fatal* if it has a duty whose staying steps, if any, all send a fatal message."""
     options = defaultdict[Hashable, list[ForcedStep]](list)
     duties = defaultdict[ChannelMessage | None, dict[Hashable, None]](dict)
     for step in steps:

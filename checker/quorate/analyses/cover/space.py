@@ -1,13 +1,17 @@
-"""The covering search as an engine of `check`: safety and liveness in turns, with their traces and second opinions."""
+"""The covering search as an engine of `check`: safety and liveness in turns, with their traces and second opinions.
+
+Each call of `advance` is one *turn*: a slice of the safety search (`cover`) or of `liveness`. The one that has done
+less work is next. Safety gets every turn once all temporal properties are decided, or while liveness needs its result.
+Liveness gets every turn once safety is complete. If only temporal properties are selected, it may finish alone.
+"""
 
 from __future__ import annotations
 
 import math
 import sys
 import time
-from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from quorate.analyses.cover import second_opinion
 from quorate.analyses.cover.local_plan import local_graph_plan
@@ -85,17 +89,17 @@ class CoveredSpace(SearchEngine):
         self.nodes = symmetry_finder.find_nodes(Deadline(interrupted=self.interrupted)) if symmetry_finder else ()
         system = kernel.system if symmetry_finder is None else symmetry_finder.system
         self.plan = plan_covering(model, system)
-        self.is_running = False
+        self.phase: Literal["setup", "turns", "concluded"] = "setup"
+        """Limits apply only during the turns, so they stop neither the setup nor the building of traces."""
         self.cover = CoveringSearch(self.plan, initial, self.nodes, kernel.cache_dir, self.poll, self._check_growth)
         self.safety = non_temporal_properties(selected)
         self.temporal = [prop for prop in selected if prop.is_temporal]
         self.traces = CoverTraces(model, self.safety, self, self.cover)
         self.liveness = self._new_liveness() if self.temporal and initial else None
         self.searches = [self.cover] if self.liveness is None else [self.cover, self.liveness.search]
-        self.complete: CoveringSearch | None = None
+        self.complete_search: CoveringSearch | None = None
         """The search whose states are known to cover all reachable ones, from none of which a step fails."""
         self.confirmed = 0
-        self.is_concluded = False
         self._exclude_compilation(time.perf_counter() - self.start_time)
 
     def _new_liveness(self) -> CoverLiveness:
@@ -107,7 +111,7 @@ class CoveredSpace(SearchEngine):
         return CoverLiveness(self.model, self.temporal, self, search)
 
     def run(self) -> None:
-        if self.is_concluded:
+        if self.phase == "concluded":
             return
         try:
             while not self.advance():
@@ -120,18 +124,15 @@ class CoveredSpace(SearchEngine):
             self.conclude(None)
 
     def advance(self) -> bool:
-        """Search a little further. Return True if the search is complete, or has found what it looks for."""
+        """Take one turn. Return True if the search is complete, or has found what it looks for."""
         if self.cover.is_ahead:
             return self._advance_safety()
         self._prepare_turn()
-        if self.liveness is not None and self._is_turn_of(self.liveness):
-            return self._advance_liveness(self.liveness)
-        return self._advance_safety()
+        return self._advance_safety() if self._next_turn() == "safety" else self._advance_liveness()
 
     def run_ahead(self, pool: Executor) -> None:
-        """Start the next call of `advance` on another thread, if it only runs native code. Until that call, the search
-        can only be closed."""
-        if self.cover.engine.passes and (self.liveness is None or not self._is_turn_of(self.liveness)):
+        """Start the next turn on another thread, if it only runs native code. Only `advance` or `close` may follow."""
+        if self.cover.engine.passes and self._next_turn() == "safety":
             self._prepare_turn()
             self.cover.run_ahead(pool, self.limits.max_states or sys.maxsize, self._slice_work)
 
@@ -145,20 +146,20 @@ class CoveredSpace(SearchEngine):
         if self.work > self.max_work:
             raise StopAtLimit(LimitReached("states", self.state_count))
         if self.on_long_search is not None and self._is_long_running():
-            callback: Callable[[], None] = self.on_long_search
-            self.on_long_search = None
+            callback, self.on_long_search = self.on_long_search, None
             callback()
         for search in self.searches:
             time_left = self.limits.time_left(time.perf_counter() - self.start_time)
             self._exclude_compilation(search.optimize_if_due(time_left))
-        self.is_running = True
+        self.phase = "turns"
 
-    def _is_turn_of(self, liveness: CoverLiveness) -> bool:
-        if self.is_complete:
-            return True
-        if not self._has_open_liveness or (liveness.is_built and not liveness.stands_alone):
-            return False
-        return liveness.search.work < self.cover.work + (0 if self.safety else HEAD_START)
+    def _next_turn(self) -> Literal["safety", "liveness"]:
+        if self.liveness is not None and self.is_complete:
+            return "liveness"
+        if self.liveness is None or self.liveness.needs_safety or not self._has_open_liveness:
+            return "safety"
+        head_start = 0 if self.safety else HEAD_START
+        return "liveness" if self.liveness.search.work < self.cover.work + head_start else "safety"
 
     def _advance_safety(self) -> bool:
         if not self.cover.run(self.limits.max_states or sys.maxsize, self._slice_work):
@@ -166,16 +167,17 @@ class CoveredSpace(SearchEngine):
         # The engine does not follow a failing step.
         if not self.traces.follows_every_step():
             return True
-        self.complete = self.cover
+        self.complete_search = self.cover
         self._record_engine_counts()
         return not self._has_open_liveness
 
-    def _advance_liveness(self, liveness: CoverLiveness) -> bool:
-        next(liveness.slices, None)
+    def _advance_liveness(self) -> bool:
+        assert self.liveness is not None
+        next(self.liveness.slices, None)
         if self._has_open_liveness:
             return False
         if not self.safety:
-            self.complete = self.complete or liveness.search
+            self.complete_search = self.complete_search or self.liveness.search
         return self.is_complete or (self._violates_liveness and not self.keep_going)
 
     @property
@@ -188,7 +190,7 @@ class CoveredSpace(SearchEngine):
 
     @property
     def is_complete(self) -> bool:
-        return self.complete is not None
+        return self.complete_search is not None
 
     @property
     def state_count(self) -> int:
@@ -205,8 +207,7 @@ class CoveredSpace(SearchEngine):
     def conclude(self, stopped: Inconclusive | None) -> None:
         """Fill in `stats`, and get a second opinion on a complete search."""
         forbid_abort()
-        self.is_concluded = True
-        self.is_running = False
+        self.phase = "concluded"
         self.stats.depth = max(self.cover.engine.depth, self.liveness.search.runs.level if self.liveness else 0)
         if not self.is_complete:
             self._record_engine_counts()
@@ -214,36 +215,33 @@ class CoveredSpace(SearchEngine):
         if stopped is not None:
             for prop in self.temporal:
                 self.decided.setdefault(prop.name, PropertyResult(prop.name, prop.kind, stopped, prop.doc))
-        if self.complete is not None and self.initial:
+        if self.complete_search is not None and self.initial:
             # If liveness has used up the limits, the safety verdicts still get their walks.
             poll = self.check_time_and_memory if stopped is None else lambda: None
-            opinion = second_opinion.CoverAuditor(self.model, self, self.complete, poll)
-            self.confirmed += opinion.confirm_walks() if self.complete is self.cover else 0
+            opinion = second_opinion.CoverAuditor(self.model, self, self.complete_search, poll)
+            self.confirmed += opinion.confirm_walks() if self.complete_search is self.cover else 0
             self.confirmed += opinion.confirm_exact_search() if self.is_audited and stopped is None else 0
 
     # -- limits and progress
 
     def poll(self) -> None:
-        if self.is_running:
+        if self.phase == "turns":
             self.check_time_and_memory()
             self._report_progress()
 
     def _check_growth(self, size: int) -> None:
-        if self.is_running:
+        if self.phase == "turns":
             self.limits.enforce(0, 0, 0, self.memory_bytes + size)
 
     def progress(self, seconds: float) -> Progress:
         engine = self.cover.engine
         counts = engine.depth, self.generated, self.state_count, self.frontier_size
-        return Progress(
-            *counts, seconds, self.state_count / seconds, self.memory_bytes, covering_round=engine.passes or 1
-        )
+        rate = self.state_count / seconds
+        return Progress(*counts, seconds, rate, self.memory_bytes, covering_round=engine.passes or 1)
 
     # -- results
 
-    @property
-    def is_fully_expanded(self) -> bool:
-        return self.is_complete
+    is_fully_expanded = is_complete
 
     @property
     def frontier_size(self) -> int:
@@ -268,12 +266,12 @@ class CoveredSpace(SearchEngine):
         return list(self.traces.paths[state_id])
 
     def has_state(self, state: PackedState) -> bool | None:
-        return False if self.complete is not None and not self.complete.covers(state) else None
+        return False if self.complete_search is not None and not self.complete_search.covers(state) else None
 
     @property
     def covering(self) -> Covering:
         engine = self.cover.engine
-        plan = (self.complete or self.cover).layout.plan
+        plan = (self.complete_search or self.cover).layout.plan
         return Covering(
             stored=self.state_count,
             kept=self.state_count - engine.stored + engine.store.kept,
@@ -297,7 +295,7 @@ class CoveredSpace(SearchEngine):
 
     def digest(self) -> str | None:
         """Hash the values that the properties read. Return None unless the search is complete."""
-        if self.complete is None or not (self.safety or self.liveness):
+        if self.complete_search is None or not (self.safety or self.liveness):
             return None
         from quorate.analyses.cover.digest import digest_observed_values
 

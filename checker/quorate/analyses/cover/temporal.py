@@ -28,7 +28,7 @@ from itertools import groupby
 
 from quorate.analyses.cover.cycles import find_cycles
 from quorate.analyses.cover.fair_runs import FairRunAuditor
-from quorate.analyses.cover.forced_steps import ForcedSteps, NetworkOverflowError
+from quorate.analyses.cover.forced_steps import ForcedSteps, MustLeave, NetworkOverflowError
 from quorate.analyses.cover.second_opinion import CoverAuditor, disagree
 from quorate.analyses.cover.traces import record_counts
 from quorate.analyses.simulate.walks import WalkResults
@@ -72,9 +72,8 @@ class CoverLiveness:
         self.auditor = FairRunAuditor(space, self.forced)
         self.confirmed = 0
         """The number of states of random walks that the graph was confirmed to include."""
-        self.is_built = False
-        self.stands_alone = False
-        """True if it is known without the safety search that no step fails, and which actions and bounds occur."""
+        self.needs_safety = False
+        """True if the graph is built, but only the safety search can tell which failures, actions and bounds occur."""
         self.slices = self._decide_all()
 
     def _decide_all(self) -> Iterator[None]:
@@ -82,11 +81,10 @@ class CoverLiveness:
         space = self.space
         yield from self.search.build_graph(self.fair_actions)
         self.confirmed, walks = CoverAuditor(self.model, space, self.search, self.search.poll).walk(WALK_STRIDE)
-        self.is_built = True
-        self.stands_alone = self._is_confirmed_by(walks)
-        yield  # Unless `stands_alone` is set, the space resumes this only after the safety search is complete.
+        self.needs_safety = not self._is_confirmed_by(walks)
+        yield  # If `needs_safety` is set, the space resumes this only after the safety search is complete.
         if not space.is_fully_expanded:
-            assert self.stands_alone
+            assert not self.needs_safety
             record_counts(space, walks.counts[1::2], walks.cuts, walks.dropped)
         self.cuts = collect_cuts(self.model, space.kernel, space, space.initial_cuts)
         first_condition = 0
@@ -213,10 +211,10 @@ class CoverLiveness:
     def _verdict_on_resting_run(self, prop: Property) -> Verdict:
         """Complete the run that was found with the steps that fairness forces. Replay confirms that it then rests."""
         states = self._found_states()
-        sends, can_rest = self.forced.from_state(states[-1])
-        if not can_rest:
+        outcome = self.forced.from_state(states[-1])
+        if isinstance(outcome, MustLeave):
             disagree(f"no fair run stays in\n{states[-1]}")
-        stem, cycle = self.forced.come_to_rest(states[-1], sends)
+        stem, cycle = self.forced.come_to_rest(states[-1], outcome.sends)
         states += [step.state for step in (*stem, *cycle) if step.state is not None]
         loop_start = len(states) - 1 - len(cycle)
         trace = self.replay.lasso_trace(prop, states, loop_start, cycle, last_of_stem=stem)
