@@ -18,7 +18,7 @@ from quorate.language.types import NetworkType, loss_actions
 MAX_STEPS = 64
 
 
-class Lasso(NamedTuple):
+class CandidateLasso(NamedTuple):
     """The `states` of a run, whose last `steps` lead back to the state at index `loop`."""
 
     states: list[State]
@@ -26,7 +26,7 @@ class Lasso(NamedTuple):
     steps: list[Transition]
 
 
-def find_cycles(model: Model, stem: list[State], is_inside: Callable[[State], bool]) -> Iterator[Lasso]:
+def find_cycles(model: Model, stem: list[State], is_inside: Callable[[State], bool]) -> Iterator[CandidateLasso]:
     """Continue a run with steps that stay inside, and yield its lassos, each at least twice as long as the last.
 
     The next step is one of the fairness group or the call that has waited longest. An unfair send may force the run
@@ -64,4 +64,4 @@ def find_cycles(model: Model, stem: list[State], is_inside: Callable[[State], bo
         start = first_visit.setdefault(step.state, number)
         if number - start >= min_length:
             min_length = 2 * (number - start)
-            yield Lasso(list(states), len(stem) - 1 + start, steps[start:])
+            yield CandidateLasso(list(states), len(stem) - 1 + start, steps[start:])
