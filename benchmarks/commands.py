@@ -44,10 +44,7 @@ CALLS = [
     ("simulate jobs.py --seed 1", "q.simulate(model('jobs.py'), seed=1)"),
     ("simulate mongodb.py --seed 1 --walks 20000", "q.simulate(model('mongodb.py'), seed=1, walks=20000)"),
     ("diff dynamo dynamo", "q.compare(model('dynamo'), model('dynamo'))"),
-    (
-        "diff multi-paxos multi-paxos:FillsGapsBlindly",
-        "q.compare(model('multi-paxos'), model('multi-paxos:FillsGapsBlindly'))",
-    ),
+    ("diff raft-election raft-election", "q.compare(model('raft-election'), model('raft-election'))"),
     ("mutate two-phase-commit", None),
     ("check-log lock.py short.log", "import lock; q.check_log(lock.Log, 'short.log')"),
     ("check-log lock.py long.log", "import lock; q.check_log(lock.Log, 'long.log')"),

@@ -13,7 +13,7 @@ from reader import BLOCK
 pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 DEMO = "quorate test raft-paper paxos-paper gossip-paper --fresh"
-MAX_DEMO_LINES = 40
+MAX_DEMO_LINES = 30
 
 
 def normalized(text):
