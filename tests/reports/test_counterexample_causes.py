@@ -83,8 +83,8 @@ class Election(Model):
 def test_stuck_run_names_the_guards_of_fair_actions_and_the_bound(tmp_path):
     trace = counterexample(Election)
     assert trace.blocked == (
-        BlockedStep("campaign", "guard", "term < MAX_TERM (both 2)", counter="term"),
-        BlockedStep("win", "guard", "candidate (it is False)"),
+        BlockedStep("campaign", "guard", "term < MAX_TERM (both 2)", counter="term", cells=(("term",),)),
+        BlockedStep("win", "guard", "candidate (it is False)", cells=(("candidate",),)),
     )
     assert_reported(trace, tmp_path, "campaign needs term < MAX_TERM (both 2)", "bound may be the cause")
 
@@ -113,7 +113,8 @@ def test_bound_is_not_blamed_if_a_later_guard_is_also_false():
             self.term += 1
             self.is_idle = False
 
-    assert counterexample(TwoGuards, deadlock=True).blocked == (BlockedStep("campaign", "guard", "term < 1 (it is 1)"),)
+    [step] = counterexample(TwoGuards, deadlock=True).blocked
+    assert step == BlockedStep("campaign", "guard", "term < 1 (it is 1)", cells=(("term",),))
 
 
 class Philosophers(Model):
@@ -169,7 +170,7 @@ def test_fair_cycle_lists_only_steps_that_are_blocked_in_all_its_states():
             return self.done
 
     trace = counterexample(Retries)
-    assert trace.blocked == (BlockedStep("commit", "guard", "acks > 0 (it is 0)", after_step=1),)
+    assert trace.blocked == (BlockedStep("commit", "guard", "acks > 0 (it is 0)", after_step=1, cells=(("acks",),)),)
     plain = without_fairness_notes(replace(trace, reasons=("no fairness assumption  is false", *trace.reasons)))
     assert trace.fairness_notes
     assert plain.reasons == ("no fairness assumption  is false", *trace.reasons[: -len(trace.fairness_notes)])
@@ -185,7 +186,8 @@ def test_blocked_process_names_the_guard_at_its_label():
             yield "enter"
             require(self.is_open)
 
-    assert counterexample(Waits, deadlock=True).blocked == (BlockedStep("enter", "guard", "is_open (it is False)"),)
+    [step] = counterexample(Waits, deadlock=True).blocked
+    assert step == BlockedStep("enter", "guard", "is_open (it is False)", cells=(("is_open",),))
 
 
 @dataclass

@@ -17,7 +17,7 @@ def scaled_range(start, stop):
 
 
 def _needs_covering(variant):
-    return "raft_paper" in variant.__module__ and variant.expected.found_at["max_log"] > 0
+    return "raft_paper" in variant.__module__ and variant.expected.found_at.get("max_log") != 0
 
 
 def sample_variants(variants, always=()):
