@@ -1,4 +1,4 @@
-"""The milestones that hold in one state of a run that need not end in a violation."""
+"""The milestones of one state, for the explorer: the texts of the `@milestone` helpers that are true there."""
 
 from __future__ import annotations
 
@@ -32,6 +32,7 @@ def state_milestones(model: Model, state: State) -> list[str]:
     try:
         for prop in model._meta.model_properties():
             if prop.kind in ("invariant", "reachable"):
+                # Only the calls matter, and not the property's value or its error.
                 find_condition_fault(prop, model._interpreter.at(state))
     finally:
         sys.setprofile(profiler)

@@ -82,6 +82,7 @@ class ForcedSteps:
         leaving = [step for step in steps if not step.stays]
         if self.has_loss and (sends := _discharging_sends(steps)) is not None:
             return CanRest(sends)
+        # Without loss, a repeated send changes nothing, so it cannot excuse its group from a step that leaves.
         if not leaving:
             return CanRest(steps)
         return MustLeave([link for step in leaving for link in _chain_to(step, cause)])

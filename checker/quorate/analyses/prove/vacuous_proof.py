@@ -1,7 +1,8 @@
 """The rule that a proof is vacuous if no property can fail at any of the parameter values that it covers.
 
 An invariant *cannot fail* if every type-correct state satisfies it, reachable or not. A liveness property cannot fail
-if it never has to wait for its goal. The rule only withdraws a pass, and an undecided query leaves the pass in place.
+if it never has to wait for its goal. The rule only withdraws a pass. A query that z3 cannot decide leaves the pass in
+place, but an interrupted test makes the result inconclusive.
 """
 
 from __future__ import annotations

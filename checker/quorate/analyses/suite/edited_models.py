@@ -29,6 +29,7 @@ class ExaminedCheck:
 
     @property
     def has_other_counts(self) -> bool:
+        """True if the results differ from the baseline, although no action is known to have other steps."""
         return bool(self.outcome.differences) and not self.outcome.changes.differing_actions
 
 

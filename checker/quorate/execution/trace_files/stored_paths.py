@@ -16,7 +16,7 @@ from quorate.host.files import portable_path, relative_path
 
 
 def stored_path(path: str) -> str:
-    """Return an absolute path relative to the working directory, and any other text unchanged."""
+    """Make an absolute path relative to the working directory. Return any other text unchanged."""
     if not Path(path).is_absolute():
         return path
     relative = relative_path(path)

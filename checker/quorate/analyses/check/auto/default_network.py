@@ -1,5 +1,6 @@
 """The covering search of a model whose bags and FIFO networks are replaced by the default network.
 
+The default network is a set that only grows, so a message can arrive at any time, and repeatedly.
 If messages are only sent and received, each run of the declared model is also a run of that one, apart from losses,
 which change no other variable. So invariants, step invariants and the absence of errors carry over, for any capacity.
 An overflow of the declared network is the one error that it cannot show. A model that also removes messages, or has

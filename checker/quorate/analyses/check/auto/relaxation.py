@@ -6,8 +6,8 @@ and serves only as that guard, each step and each error of the declared model re
 may now raise further errors, which count only if they replay.
 
 The source is rewritten, because covering replays its paths in CPython. The conditions are checked on the IR of a
-*probe*, in which each omitted conjunct `c` is `all(c for _ in range(len(self.net)))`. The compiler cannot move an
-effect out of that loop, and any other use of the guard, such as `enabled`, is a read of the network.
+*probe*, in which each omitted conjunct `c` is `all(c for _ in range(len(self.net)))`. The compiler accepts no effect
+in such a loop, so a probe that compiles has none. Any other use of the guard, such as `enabled`, reads the network.
 """
 
 from __future__ import annotations
