@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass
 
+from quorate.analyses.suite.claim import EvidenceKind
 from quorate.data.errors import join_names
+from quorate.data.nouns import name_words
 from quorate_reports.commands.suite.evidence import PropertyEvidence
 from quorate_reports.text.values import printable
 
@@ -20,11 +22,24 @@ class SummaryBlock:
 
 
 def fits_one_block(own: Sequence[PropertyEvidence], evidence: Sequence[PropertyEvidence]) -> bool:
-    """Return True if the properties of one model have the same proof, and no other model reports on them."""
+    """Return True if a model's properties have the same proof and searches, and no other model reports on them."""
     names = {item.name for item in own}
     is_alone = sum(item.name in names for item in evidence) == len(own)
-    is_proved = all(item.is_settled and item.is_proved_for_any_size for item in own)
-    return is_alone and is_proved and len({item.describe_proofs() for item in own}) == 1
+    return is_alone and all(map(_needs_no_row, own)) and len(set(map(_coverage, own))) == 1
+
+
+def _needs_no_row(item: PropertyEvidence) -> bool:
+    """Return True for a proved property whose row has no verdict that a block lacks: "sampled", or "within bounds"."""
+    is_sampled = any(claim.evidence is EvidenceKind.SAMPLED for claim in item.claims)
+    is_bounded = any(claim.evidence is EvidenceKind.SEARCHED and claim.scope.bounds for claim in item.claims)
+    is_proved = item.is_settled and item.is_proved_for_any_size
+    return is_proved and not is_sampled and (item.is_proved_generally or not is_bounded)
+
+
+def _coverage(item: PropertyEvidence) -> Hashable:
+    """Return the facts that a block states once for all its properties."""
+    searches = frozenset(frozenset(values.items()) for values in item.completed_searches)
+    return item.describe_proofs(), tuple(item.narrower_options), searches, bool(item.searched)
 
 
 def summary_block(
@@ -32,7 +47,7 @@ def summary_block(
 ) -> SummaryBlock:
     """Return the block of the model `label`, with the phrases of its largest searches and its `omitted` topics."""
     subject, titles = _subject_and_titles(label, own)
-    options = list(dict.fromkeys(option for item in own for option in item.narrower_options))
+    options = own[0].narrower_options
     scope = own[0].describe_proofs().removeprefix("proved ")
     entries = [("proved", f"{scope}, with {join_names(options)}" if options else scope)]
     entries += [("" if number else "searched", phrase.removeprefix("on ")) for number, phrase in enumerate(searched)]
@@ -42,10 +57,12 @@ def summary_block(
 
 
 def _subject_and_titles(label: str, own: Sequence[PropertyEvidence]) -> tuple[str, list[str]]:
-    """Split off a first word that all titles share, as in "Raft log matching". Otherwise the model is the subject."""
+    """Split off a word of the model's name that starts all titles, as in "Raft log matching", or else use `label`."""
     titles = [item.check.origin.notes.titles.get(item.name, item.name) for item in own]
     first_words, _, remainders = zip(*(title.partition(" ") for title in titles), strict=True)
-    if len(titles) > 1 and len(set(first_words)) == 1 and all(remainders):
+    # Without a shared word such as "No", the titles would mean something else.
+    is_name = first_words[0].lower() in map(str.lower, (label, *name_words(label)))
+    if len(titles) > 1 and len(set(first_words)) == 1 and is_name and all(remainders):
         return first_words[0], list(remainders)
     return label, titles
 

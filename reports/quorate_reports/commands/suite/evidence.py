@@ -137,10 +137,10 @@ class PropertyEvidence:
 
     @cached_property
     def _options(self) -> str:
-        """The Boolean and enum parameters of the general proofs, or "" if one of them has the defaults."""
-        defaults = self.model.defaults
-        options = [{name: scope.fixed[name] for name in defaults} for scope in self._proofs if scope.free]
-        return "" if defaults in options else list_configurations(options, self.model)
+        """The Boolean and enum values of the general proofs, or "" if one of them has the defaults."""
+        general = [scope.fixed for scope in self._proofs if scope.free]
+        options = [{name: value for name, value in fixed.items() if type(value) is not int} for fixed in general]
+        return "" if self.model.defaults in options else list_configurations(options, self.model)
 
     @property
     def _condition(self) -> str:
@@ -169,13 +169,15 @@ class PropertyEvidence:
 
     @property
     def narrower_options(self) -> list[str]:
-        """The Boolean and enum parameters that the searches vary, and that the proofs cover only at the default."""
-        return [
-            f"{name}={default}"
-            for name, default in self.model.defaults.items()
-            if any(values.get(name) != default for values in self.searched)
-            if all(scope.fixed.get(name) == default for scope in self._proofs)
-        ]
+        """The defaults that `describe_proofs` implies, for the parameters that have a searched but unproved value."""
+        options = []
+        for name, default in self.model.defaults.items():
+            proved = {scope.fixed.get(name) for scope in self._proofs}
+            searched = {values.get(name) for values in self.completed_searches}
+            is_implied = not self._options or proved == {default}
+            if is_implied and searched - proved:
+                options.append(f"{name}={default}")
+        return options
 
     def _free_limits(self) -> list[str]:
         """Return the parameters in the bounds of the general proofs, if those cover every value of every bound."""
@@ -222,6 +224,11 @@ class PropertyEvidence:
     @property
     def searched(self) -> list[Configuration]:
         return [claim.scope.fixed for claim in self._with(EvidenceKind.SEARCHED)]
+
+    @property
+    def completed_searches(self) -> list[Configuration]:
+        """The `searched` configurations, and those that are too small for the property to fail."""
+        return [claim.scope.fixed for claim in self.claims if claim.evidence is EvidenceKind.SEARCHED]
 
     def _describe_no_evidence(self) -> str:
         if any(claim.can_fail for claim in self.claims):

@@ -1,7 +1,7 @@
 """Wording for the configurations that claims cover.
 
-A phrase names only configurations that were checked. A Boolean or enum parameter that it omits has its default, and a
-fault that it omits was not injected.
+A phrase names only configurations that were checked. A Boolean or enum parameter that it omits has its default, a
+network option that it omits is as declared, and a fault that it omits was not injected.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ Configuration: TypeAlias = Mapping[str, ParameterValue]
 Grid: TypeAlias = dict[str, frozenset[ParameterValue]]
 """The configurations with every combination of these parameter values."""
 MAX_PHRASE_WIDTH = 64
+AS_DECLARED = "as declared"
 
 
 def describe_configurations(configurations: Sequence[Configuration], model: ModelFacts) -> str:
@@ -33,8 +34,9 @@ def describe_largest(configurations: Sequence[Configuration], model: ModelFacts)
     """Describe the configurations that no other one exceeds, with one phrase for each grid."""
 
     def exceeds(large: Configuration, small: Configuration) -> bool:
-        pairs = [(large.get(name, 0), small.get(name, 0)) for name in {*large, *small}]
-        return large != small and all(a == b or (type(a) is type(b) is int and a > b) for a, b in pairs)
+        pairs = [(_value(large, name), _value(small, name)) for name in {*large, *small}]
+        differences = [(a, b) for a, b in pairs if a != b]
+        return bool(differences) and all(type(a) is type(b) is int and a > b for a, b in differences)
 
     largest = [small for small in configurations if not any(exceeds(large, small) for large in configurations)]
     return [_describe_grid(grid, model) or "at the defaults" for grid in _grids(largest)]
@@ -53,11 +55,15 @@ def list_configurations(configurations: Sequence[Configuration], model: ModelFac
 
 def _grids(configurations: Sequence[Configuration]) -> list[Grid]:
     names = list(dict.fromkeys(name for configuration in configurations for name in configuration))
-    # Only the budget of an injected fault can be absent.
-    grids = [{name: frozenset([configuration.get(name, 0)]) for name in names} for configuration in configurations]
+    grids = [{name: frozenset([_value(configuration, name)]) for name in names} for configuration in configurations]
     for name in names:
         grids = _merge_along(name, grids)
     return grids
+
+
+def _value(configuration: Configuration, name: str) -> ParameterValue:
+    """Return a parameter's value. Only a network option, such as `net.late`, or a fault budget can be absent."""
+    return configuration.get(name, AS_DECLARED if "." in name else 0)
 
 
 def describe_sizes(configurations: Sequence[Configuration], model: ModelFacts) -> str:
@@ -87,7 +93,7 @@ def _describe_grid(grid: Grid, model: ModelFacts) -> str:
             nodes = f"on {_format_values(values)} {noun or 'nodes'}"
         elif len(values) == model.choice_counts.get(name) and len(values) > 2:
             settings.append(f"every {name}")
-        elif values != {model.defaults.get(name)}:
+        elif values != {model.defaults.get(name, AS_DECLARED)}:
             settings.append(f"{name}={_format_values(values)}")
     return f"{nodes} with {', '.join(settings)}".lstrip() if settings else nodes
 

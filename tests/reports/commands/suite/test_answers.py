@@ -89,14 +89,23 @@ def test_verified_run_prints_only_the_summary_and_saves_a_page(run_suite):
     result = run_suite()
     assert result.code == Exit.HOLDS
     assert result.out.startswith("✓ Verified")
-    assert ["Mutual exclusion", "proved for any size; searched on 2 to 4 guests", "no crashes"] in columns(result.out)
-    assert "Not checked: progress, fire drills\n1 of 1 broken variant caught\n" in result.out
+    assert result.out.splitlines()[3:9] == [
+        "Room: Mutual exclusion",
+        "  proved    for any size",
+        "  searched  4 guests",
+        "  assumes   no crashes",
+        "  unchecked progress, fire drills",
+        "1 of 1 broken variant caught",
+    ]
     assert "guests=3" not in result.out + result.err
     page = Path(result.out.splitlines()[-1].removeprefix("report: ")).read_text()
     assert "A guest enters an &lt;occupied&gt; room." in page
     assert page.count("<svg") == 1
     assert "guests=3" in page
     assert not re.search(r'(src|href)="(?!#|data:)', page)
+    verbose = run_suite("-v").out
+    assert ["Mutual exclusion", "proved for any size; searched on 2 to 4 guests", "no crashes"] in columns(verbose)
+    assert "Not checked: progress, fire drills\n1 of 1 broken variant caught\n" in verbose
 
 
 @pytest.mark.slow
@@ -260,6 +269,9 @@ def test_summary_of_a_liveness_proof(run_suite):
         "    @invariant", "    @eventually\n    def is_used(self):\n        return not self.is_free()\n\n    @invariant"
     )
     result = run_suite()
+    assert "Room: is_used\n  proved  for any size\n  assumes strong fairness\n" in result.out
+    assert "unchecked" not in result.out
+    result = run_suite("-v")
     assert ["Room is_used", "proved for any size", "strong fairness"] in columns(result.out)
     assert "Not checked" not in result.out
 
