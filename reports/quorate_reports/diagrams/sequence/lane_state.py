@@ -4,15 +4,16 @@ otherwise on a lane of its own."""
 from __future__ import annotations
 
 import re
+import sys
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from quorate.data.trace import SequencePosition, StatePath, Trace
+from quorate.data.trace import BlockedStep, SequencePosition, StatePath, Trace
 from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
 from quorate_reports.diagrams.sequence.lane_roles import constant_roles
 from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_enum
-from quorate_reports.diagrams.sequence.last_writes import is_likely_source, last_writes
+from quorate_reports.diagrams.sequence.last_writes import cell_value, is_likely_source, last_writes
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.values import Change, printable
@@ -94,7 +95,8 @@ class LaneState:
         deciding = self._trace.decided_by if is_last else ()
         lanes: list[list[LaneValue]] = [[] for _ in range(lane_count - len(self.shared))]
         for tracked, style in self._on_nodes:
-            lanes[self._owners[tracked.owner]].append(self._lane_value(tracked, style, row, deciding))
+            value = self._lane_value(tracked, style, row, deciding)
+            lanes[self._owners[tracked.owner]].append(self._with_positions(value, tracked, row))
         for tracked, style in zip(self.shared, self._shared_styles, strict=True):
             lanes.append([self._lane_value(tracked, style, row, deciding)])
         return tuple(map(tuple, lanes))
@@ -103,7 +105,7 @@ class LaneState:
         self, tracked: TrackedVariable, style: ValueStyle, row: int, deciding: Sequence[StatePath]
     ) -> LaneValue:
         """Return a lane's value. A step invariant also reads the state before, so its deciding values show both."""
-        value = self._with_positions(style.lane_value(tracked, row, deciding), tracked, row)
+        value = style.lane_value(tracked, row, deciding)
         divergence = None if tracked.variable in self._trace.history else self._trace.divergence
         if divergence is not None and self._trace.is_new_step(row):
             # The cells are those of the one step that the summary names.
@@ -120,24 +122,26 @@ class LaneState:
     def _with_positions(self, value: LaneValue, tracked: TrackedVariable, row: int) -> LaneValue:
         """Mark a value by which the violated condition indexes a sequence, or the places in such a sequence."""
         for sequence, index, position in self._positions:
-            if tracked.label == index and value.kind == "number":
+            if _is_counterpart(tracked, index) and value.kind == "number":
                 value = replace(value, is_index=True)
-            if tracked.label == sequence:
+            if _is_counterpart(tracked, sequence):
                 neighbors = (other for other, _ in self._on_nodes if other.owner == tracked.owner)
-                numbers = (other.data_at(row) for other in neighbors if other.label == index)
+                numbers = (other.data_at(row) for other in neighbors if _is_counterpart(other, index))
+                places = (number + position.offset for number in numbers if isinstance(number, int))
                 # A slice ends between two cells, and an index points to the middle of one.
-                offset = position.offset + (0 if position.is_slice else 0.5)
-                pointers = [number + offset for number in numbers if isinstance(number, int)]
+                pointers = [place + (0 if position.is_slice else 0.5) for place in places if abs(place) < sys.maxsize]
                 value = replace(value, pointers=tuple(dict.fromkeys((*value.pointers, *pointers))))
         return value
 
-    def _drawn_positions(self) -> Iterator[tuple[str, str, SequencePosition]]:
-        """Yield the labels of a sequence and of its index, with the position, if the lanes of nodes show both."""
-        labels = {tracked.path: tracked.label for tracked, _ in self._on_nodes}
+    def _drawn_positions(self) -> Iterator[tuple[TrackedVariable, TrackedVariable, SequencePosition]]:
+        """Yield a sequence and its index, with the position, if the lane of one node shows both."""
+        drawn = {tracked.path: tracked for tracked, _ in self._on_nodes}
         sequences = {tracked.path for tracked, style in self._on_nodes if style.kind == "sequence"}
         for position in self._trace.positions:
-            if position.sequence in sequences and position.index in labels:
-                yield labels[position.sequence], labels[position.index], position
+            if position.sequence in sequences and position.index in drawn:
+                sequence, index = drawn[position.sequence], drawn[position.index]
+                if sequence.owner == index.owner:
+                    yield sequence, index, position
 
     @property
     def node_variables(self) -> list[list[TrackedVariable]]:
@@ -365,6 +369,18 @@ class LaneState:
         yield from (name for name, tracked in self._variables.items() if any(map(tracked.changes_at, ticks)))
 
 
+def _is_counterpart(tracked: TrackedVariable, other: TrackedVariable) -> bool:
+    """Return True for the same part of one variable, on any two nodes."""
+    return (tracked.variable, tracked.label) == (other.variable, other.label)
+
+
+def _blocks_last_state(step: BlockedStep, trace: Trace) -> bool:
+    """Return True if the cells of a false guard still have the values that made it false. A loop may change them."""
+    states = [other.state for number, other in enumerate(trace.steps) if number == step.after_step]
+    last = trace.steps[-1].state
+    return all(cell_value(state, path) == cell_value(last, path) for state in states for path in step.cells)
+
+
 def _with_causes(trace: Trace) -> Trace:
     """Also draw the state that an edit changes. Blame the state that disables a missing step or, if there is none,
     the step that came closest to helping a stuck run."""
@@ -374,7 +390,9 @@ def _with_causes(trace: Trace) -> Trace:
     elif divergence is not None and divergence.names_a_step:
         cells, blamed = divergence.cells, ()
     else:
-        cells = blamed = next((step.cells for step in trace.blocked if step.cells), ())
+        closest = next((step for step in trace.blocked if step.cells), None)
+        cells = () if closest is None else closest.cells
+        blamed = cells if closest is not None and _blocks_last_state(closest, trace) else ()
     names = [name for name in dict.fromkeys(path[0] for path in cells) if name not in trace.history]
     names = names[:MAX_CAUSE_VARIABLES]
     trace = replace(trace, decided_by=(*blamed, *trace.decided_by))

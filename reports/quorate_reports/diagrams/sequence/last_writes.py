@@ -24,7 +24,7 @@ def last_writes(trace: Trace) -> dict[int, list[StatePath]]:
         if path[0] in trace.hidden or (len(path) == 1 and _is_container(trace.steps[last].state.get(path[0]))):
             # A whole map or network does not identify a cause.
             continue
-        history = [_cell(step.state, path) for step in trace.steps]
+        history = [cell_value(step.state, path) for step in trace.steps]
         changes = [number for number in range(1, last + 1) if history[number] != history[number - 1]]
         count = 2 if trace.kind == "step_invariant" and last in changes else 1
         for number in changes[-count:]:
@@ -40,7 +40,7 @@ def is_likely_source(tracked: TrackedVariable, trace: Trace, writes: dict[int, l
     for number, paths in writes.items():
         held = _added_words(tracked.history[0], tracked.history[number - 1])
         before, after = trace.steps[number - 1].state, trace.steps[number].state
-        written = (_added_words(_cell(before, path), _cell(after, path)) for path in paths)
+        written = (_added_words(cell_value(before, path), cell_value(after, path)) for path in paths)
         if any(words and words <= held for words in written):
             return True
     return False
@@ -57,7 +57,7 @@ def _is_container(value: Data) -> bool:
     return (isinstance(value, dict) and "#map" in value) or bool(messages_in(value))
 
 
-def _cell(state: Data, path: StatePath) -> object:
+def cell_value(state: Data, path: StatePath) -> object:
     """Return the value at a path, or `ABSENT`. The value of a set's member or of a network's message is itself."""
     value = state.get(path[0], ABSENT)
     for key in path[1:]:

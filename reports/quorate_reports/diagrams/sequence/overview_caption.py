@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import groupby, product
+from itertools import groupby, pairwise, product
 from typing import NamedTuple
 
 from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram
@@ -19,6 +19,7 @@ class Phrase(NamedTuple):
 
     text: str
     is_kept: bool = False
+    is_implied: bool = False
 
 
 class Captions:
@@ -30,6 +31,10 @@ class Captions:
         """Return the caption of the steps `numbers`."""
         rows = self._diagram.rows
         events = [(rows[number].lane, event) for number in numbers for event in self._events(number, numbers)]
+        named = [(lane, event.text) for lane, event in events if not event.is_implied]
+        # A count such as "gets Ack 3 times" must include the implied deliveries.
+        counted = {first for first, second in pairwise(named) if first == second}
+        events = [(lane, event) for lane, event in events if not event.is_implied or (lane, event.text) in counted]
         lines = []
         for lane, group in groupby(events, key=lambda pair: pair[0]):
             phrases = list(_counted(event for _, event in group))
@@ -52,8 +57,8 @@ class Captions:
         elif arrow.status == "again" or (arrow.is_delayed and arrow.start and arrow.start < numbers[0]):
             again = " again" if arrow.status == "again" else ""
             yield Phrase(f"gets {arrow.tag} of step {arrow.start or 0}{again}", is_cause)
-        elif number == numbers[-1] or is_cause:
-            yield Phrase(f"gets {arrow.tag}", is_cause)
+        else:
+            yield Phrase(f"gets {arrow.tag}", is_cause, is_implied=number != numbers[-1] and not is_cause)
         if (value := self._contradicted.get(number)) is not None:
             yield Phrase(f"sets {value.variable} to {value.text} in step {number}", is_kept=True)
         if arrow is not None and row.lane is not None:
