@@ -13,6 +13,7 @@ from quorate.analyses.check.recheck.sampling import SearchView, StateComparison,
 from quorate.analyses.check.recheck.state_space import LazyStateSpace, NoInitialStates
 from quorate.analyses.check.recheck.violations import SafetyClaims
 from quorate.data.results import CheckResult, Recheck
+from quorate.data.trace import LONG_RUN
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated, stopping_actions
 from quorate.execution.conditions import ConditionError
 from quorate.host.deadline import DeadlineExceeded
@@ -105,7 +106,9 @@ class _RecheckRun:
         for trace in (verdict.trace for verdict in verdicts if isinstance(verdict, Violated)):
             states = []
             for step in trace.steps:
-                self.budget.deadline.check()
+                # Ctrl-C must not lose a counterexample, so it only cuts the recheck of a long one short.
+                if len(trace) > LONG_RUN and self.budget.deadline.is_over():
+                    raise DeadlineExceeded
                 states.append(self.space.interpreter.state_from_data(step.state))
             for (old, new), step in zip(pairwise(states), trace.steps[1:], strict=True):
                 if not self.space.has_step(old, new, step.action):
