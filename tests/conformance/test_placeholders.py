@@ -414,3 +414,9 @@ def test_a_parameter_inside_an_object_has_its_value(model_of, reader):
     module, test = READERS[reader]
     model, twin = (model_of(f"P = {value}\n{module}", methods([test])) for value in ("Param(0)", "3"))
     assert outcome(second_value(model)) == outcome(twin)
+
+
+def test_a_script_may_call_an_application_with_an_exponential_call_tree(model_of):
+    layers = "".join(f"def f{n + 1}(x):\n    return f{n}(x) or f{n}(x)\n" for n in range(30))
+    module = f"P = Param(0)\ndef f0(x):\n    return (x, None)\n{layers}"
+    assert outcome(model_of(f"{module}f30(())", methods(["P == 0"]))) == outcome(model_of("P = 0", methods(["P == 0"])))

@@ -13,7 +13,7 @@ import enum
 import inspect
 import operator
 from collections import ChainMap
-from collections.abc import Iterable, Mapping, Sequence, Set
+from collections.abc import Hashable, Iterable, Mapping, Sequence, Set
 from functools import partial
 from types import FunctionType, MethodType
 from typing import Any
@@ -56,6 +56,9 @@ class SilentTests:
         self._callers = callers
         self._locals: ChainMap[str, list[Any]] = ChainMap()
         self._results: list[Any] = []
+        self._calls: dict[Hashable, tuple[object, list[Any]]] = {}
+        """The arguments and results of the calls so far, which all nested analyses share. A script's top level may
+        call a whole application, whose call tree is exponential."""
 
     def evaluate_all(self, nodes: Iterable[ast.AST]) -> list[Any]:
         values = (value for node in nodes for value in self._evaluate(node))
@@ -278,6 +281,7 @@ class SilentTests:
         if helper in self._callers:
             return []
         nested = SilentTests(self._path, self._values, (*self._callers, helper))
+        nested._calls = self._calls
         nested._locals = self._locals.new_child(_bound_arguments(helper.args, arguments, keywords))
         results = nested.evaluate_all([helper.body] if isinstance(helper, ast.Lambda) else helper.body)
         self.errors += nested.errors
@@ -310,15 +314,21 @@ class SilentTests:
         tree = None if is_library_function(function) or function in self._callers else definition_tree(function)
         if tree is None:
             return []
+        bound = _bound_arguments(tree.args, arguments, keywords)
+        call = function, _identity(tuple(map(tuple, bound.values())))
+        if call in self._calls:
+            return list(self._calls[call][1])
         code = function.__code__
         callee = SilentTests(code.co_filename, visible_names(function), (*self._callers, function))
+        callee._calls = self._calls
         parameters = inspect.signature(function, follow_wrapped=False).parameters
         defaults = {name: [parameter.default] for name, parameter in parameters.items()}
         callee._locals.update({name: [] for name in (*code.co_varnames, *code.co_cellvars)} | defaults)
-        bound = _bound_arguments(tree.args, arguments, keywords)
         callee._locals.update({name: values for name, values in bound.items() if values})
         callee.evaluate_all(tree.body)
         self.errors += callee.errors
+        # Keeping the arguments alive keeps their ids unique.
+        self._calls[call] = bound, list(callee._results)
         return callee._results
 
     def _reject(self, node: ast.expr, values: list[Any], advice: str = "") -> None:
@@ -330,6 +340,16 @@ class SilentTests:
     def _reject_keyed(self, node: ast.expr, values: list[Any]) -> None:
         """Reject a use of a set or a dict with a parameter as a key, which may equal another key."""
         self._reject(node, [list(value) for value in values if isinstance(value, Set | Mapping)])
+
+
+def _identity(value: Any) -> Hashable:
+    """Return a key that is equal for two values only if the analysis cannot distinguish them."""
+    if type(value) in (tuple, list):
+        return type(value), *map(_identity, value)
+    if type(value) is dict:
+        return dict, _identity(list(value.items()))
+    is_blank = type(value) is object or (type(value) is set and not value)
+    return type(value) if is_blank else id(value)
 
 
 def _set_of(keys: list[Any]) -> set[Param]:
