@@ -47,9 +47,7 @@ def summary_block(
 ) -> SummaryBlock:
     """Return the block of the model `label`, with the phrases of its largest searches and its `omitted` topics."""
     subject, titles = _subject_and_titles(label, own)
-    options = own[0].narrower_options
-    scope = own[0].describe_proofs().removeprefix("proved ")
-    entries = [("proved", f"{scope}, with {join_names(options)}" if options else scope)]
+    entries = [("proved", own[0].describe_proofs(own[0].narrower_options).removeprefix("proved "))]
     entries += [("" if number else "searched", phrase.removeprefix("on ")) for number, phrase in enumerate(searched)]
     entries += [("assumes", "; ".join(_assumptions(own, titles))), ("unchecked", ", ".join(omitted))]
     shown = tuple((name, printable(text)) for name, text in entries if text)

@@ -33,7 +33,7 @@ BY_WEIGHT = (
     EvidenceKind.VIOLATED,
 )
 """The kinds of evidence on a property. A violation outweighs everything else."""
-REDELIVERY = "that messages keep arriving unless a step loses them"
+REDELIVERY = "each message keeps arriving until a step drops it"
 MAX_OPTIONS_WIDTH = 40
 """The width up to which a proof's Boolean and enum parameters are part of its verdict."""
 
@@ -104,7 +104,7 @@ class PropertyEvidence:
         if not engines:
             return []
         is_general = len(engines) == len({outcome.proof is None for outcome, _ in self.findings})
-        return [REDELIVERY if is_general else f"{REDELIVERY} (in the {min(engines)})"]
+        return [f"that {REDELIVERY}" if is_general else f"that in the {min(engines)} {REDELIVERY}"]
 
     def describe(self) -> str:
         """Return the strongest verdict with its scope: `proved for any size; searched on 2 to 4 servers`."""
@@ -151,14 +151,18 @@ class PropertyEvidence:
                     return f"{conjunction} {doc}"
         return ""
 
-    def describe_proofs(self) -> str:
+    def describe_proofs(self, defaults: Sequence[str] = ()) -> str:
+        """Describe the scope of the proofs. `defaults` are options to name although they have their default values."""
         integers = self._proofs[0].integers
         if not integers.free:
             words = [describe_configurations([scope.fixed for scope in self._proofs], self.model)]
         else:
             words = [_describe_any_size(integers) if integers.is_any_size else format_full_scope(integers)]
             options = self._options if len(self._options) <= MAX_OPTIONS_WIDTH else ""
-            words += [self._condition] if self._condition else ["and" if options and integers.fixed else "", options]
+            settings = ["" if self._condition else options, f"with {join_names(defaults)}" if defaults else ""]
+            stated = " and ".join(filter(None, settings))
+            words.append("and" if stated and integers.fixed else "")
+            words.append(", ".join(filter(None, [stated, self._condition])))
         is_weaker = self._is_lost and not integers.is_any_size
         failures = {kind for scope in self._proofs for kind in scope.possible_failures}
         limits = self._free_limits() if integers.is_any_size else []

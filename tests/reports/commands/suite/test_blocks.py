@@ -73,8 +73,8 @@ def test_a_proof_at_one_boolean_value_is_described_by_its_doc():
 @pytest.mark.parametrize(
     ("proved", "scope"),
     [
-        (["push"], "for any size, with mode=push"),
-        (["push", "pull"], "for any size, with mode=push"),
+        (["push"], "for any size with mode=push"),
+        (["push", "pull"], "for any size with mode=push"),
         (["push", "pull", "both"], "for any size"),
     ],
 )
