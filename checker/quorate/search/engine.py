@@ -168,19 +168,20 @@ class SearchEngine(ABC):
     def _should_optimize(self) -> bool:
         """Return True once unoptimized code has run for as long as optimizing it would take, in this search and in
         earlier ones. They have then cost at most about twice as much as with the better choice."""
-        return self.kernel.code.quick and self._is_long_running() and self._usage() >= self.kernel.optimize_seconds
-
-    def _usage(self) -> float:
-        return self._earlier_usage + time.process_time() - self.start_cpu_time
+        seconds = time.process_time() - self.start_cpu_time
+        if not self.kernel.code.quick or seconds < LONG_SEARCH_SECONDS:
+            return False
+        return self._earlier_seconds + seconds >= self.kernel.optimize_seconds
 
     @cached_property
-    def _earlier_usage(self) -> float:
+    def _earlier_seconds(self) -> float:
         return float(self.kernel.code.usage.read_json() or 0)
 
     def _record_usage(self) -> None:
         """Let a repetition of this finished search count its time toward optimization."""
-        if self._is_long_running():
-            self.kernel.code.usage.write_json(self._usage())
+        seconds = time.process_time() - self.start_cpu_time
+        if seconds >= LONG_SEARCH_SECONDS:
+            self.kernel.code.usage.write_json(self._earlier_seconds + seconds)
 
     def _optimize_kernel(self) -> None:
         start = time.perf_counter()

@@ -121,7 +121,8 @@ def test_optimized_code_gives_same_result(in_small_batches, monkeypatch, searche
     model, options = searched_in_memory
     switching = Switching(monkeypatch)
     baseline = switching.found(model, options)
-    end = switching.now - 1
+    # The search reads the clock once more when it has finished.
+    end = switching.now - 2
     middle = random.Random(request.node.name).randrange(end // 3, end // 2)
     for switch_time in (1, middle, end):
         assert switching.found(model, options, long=switch_time) == baseline

@@ -324,7 +324,7 @@ def test_interrupted_check_is_not_the_expected_inconclusive_one():
 def test_subclass_shares_the_line_of_a_proof_only_with_the_same_steps(body, lines):
     Path("sub.py").write_text(f"from lock import Lock\n\n\nclass Sub(Lock):\n    {body}\n")
     result = run(PROOF + '[[check]]\nmodel = "sub.py:Sub"\nproperties = ["unique"]')
-    assert str(result).count(" unique  ") == lines
+    assert str(result).split().count("unique") == lines
 
 
 @pytest.mark.parametrize(("recorded", "is_lost"), [(("range",), False), (("none",), False), (("index",), True)])
