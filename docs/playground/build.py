@@ -50,7 +50,10 @@ LEFT_OUT = (
     # The page reads no trace files, and draws only SVG.
     *(f"quorate/execution/trace_files/{name}.py" for name in ("itf_reader", "load_trace", "replay")),
     *(f"quorate_reports/diagrams/{name}.py" for name in ("png", "sequence/mermaid", "sequence/text")),
-    *(f"quorate_reports/diagrams/state_graph/{name}.py" for name in ("graphviz", "json", "text")),
+    # It draws no state graphs, and writes no HTML reports.
+    *("quorate/analyses/show/", "quorate_reports/diagrams/state_graph/", "quorate_reports/renderer.py"),
+    *(f"quorate_reports/html/{name}" for name in ("traces.py", "static/report.js", "templates/suite.html")),
+    *("quorate/host/pool.py", "quorate/language/loading/earlier_texts.py"),
     *("quorate/extensions/database/sql_sessions.py", "quorate_reports/extensions/database/"),
     *(f"quorate_reports/cli/{name}.py" for name in ("catalog", "command_table", "examples")),
     "quorate_models/expected.toml",
