@@ -15,6 +15,7 @@ NEED_ANOTHER_CLASS = {
     "gossip": ["convergence"],
     "proof-of-stake": ["safe_below_a_third"],
     "raft-full": ["leader_is_elected", "new_entry_is_committed"],
+    "raft-paper": ["command_commits"],
 }
 THEOREMS = {"proof-of-stake": ["accountable"]}
 """Properties that are true of all values, such as that two sets of two thirds share a third."""

@@ -148,14 +148,22 @@ def test_a_false_lemma_hides_no_verdict(quorate, write_workers, command, edit, c
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("finish", "verdict", "code"),
-    [(HANDLER, "proved", Exit.INCONCLUSIVE), (HANDLER, "violated", Exit.HOLDS), (LOCAL_STEP, "proved", Exit.SAFETY)],
-    ids=["stops", "violation_expected", "no_covering"],
+    ("finish", "verdict", "code", "is_found_by_hunt"),
+    [
+        (HANDLER, "proved", Exit.SAFETY, True),
+        (HANDLER, "violated", Exit.HOLDS, False),
+        (LOCAL_STEP, "proved", Exit.SAFETY, False),
+    ],
+    ids=["hunts", "violation_expected", "no_covering"],
 )
-def test_fail_fast_stops_at_a_false_lemma_only_where_covering_applies(quorate, write_workers, finish, verdict, code):
+def test_fail_fast_hunts_after_a_false_lemma_only_where_covering_applies(
+    quorate, write_workers, finish, verdict, code, is_found_by_hunt
+):
     write_workers(finish, invariant=ONE_IS_DONE, verdict=verdict)
     Path("quorate.toml").write_text(SUITE.format(verdict=verdict) + ANY_SIZE)
-    assert quorate("test", "-x", "--workers", 1).code == code
+    outcome = quorate("test", "-x", "--workers", 1)
+    assert outcome.code == code
+    assert ("The suite misses this bug" in outcome.out) == is_found_by_hunt
 
 
 @pytest.mark.slow
