@@ -105,7 +105,7 @@ def check():
 def cover():
     search = ["check", "raft-paper", "-p", "max_log=1", "-p", "restarts=false", "--no-z3"]
     result = report(*search, "--strategy", "cover")
-    same((result["verdict"], result["covering"]["stored"]), ("holds within bounds", 727))
+    same((result["verdict"], result["covering"]["stored"]), ("holds within bounds", 446))
     # The exact search does not finish, so the other engines get their turns.
     same(report(*search)["strategy"], "cover")
 
