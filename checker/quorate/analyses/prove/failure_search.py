@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import itertools
+import sys
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from quorate.analyses.prove.assembly import step_failure_result
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
@@ -17,7 +19,9 @@ from quorate.data.proof_results import PossibleFailure, ProofResult
 from quorate.data.reasons.unproved import StepMayFail
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated
+from quorate.extension_table import BACK_ENDS
 from quorate.host.deadline import Deadline
+from quorate.language.fair_loss import default_networks
 from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.types import NetworkType
 from quorate.search.exploration import Exploration
@@ -25,33 +29,48 @@ from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.options import SearchOptions
 from quorate.search.verdicts import is_network_full
 
+if TYPE_CHECKING:
+    from quorate.analyses.cover.space import CoverRun
+
 MAX_SEARCHES = 8
 """The maximum number of parameter combinations to search in addition to the given one."""
 MAX_CONFIRMING_STATES = 10_000_000
 """The limit of the search on which a verdict depends."""
 
 
-def require_no_failure(result: ProofResult, build: ModelBuild, deadline: Deadline) -> ProofResult:
+def require_no_failure(result: ProofResult, build: ModelBuild, deadline: Deadline, search_time: float) -> ProofResult:
     """Let a proof that assumes that no step fails pass only if a finished search confirms that for `build`.
 
     A capacity is exempt: like a bound, it is a scope that the verdict states.
     """
     if all(failure.kind == "capacity" for failure in result.possible_failures):
         return result
-    if (seconds := deadline.seconds_left) > 0:
-        options = SearchOptions(
-            Limits(MAX_CONFIRMING_STATES, None, seconds, default_memory_limit()),
-            deadline.interrupted,
-            symmetry=True,
-            with_advice=False,
-        )
-        with suppress(LoadError), Exploration(build.without_history().for_safety(()), (), options) as run:
+    searched = build.without_history().for_safety(())
+    for engine in _confirming_engines(searched):
+        if (seconds := deadline.within(search_time).seconds_left) <= 0:
+            break
+        limits = Limits(MAX_CONFIRMING_STATES, None, seconds, default_memory_limit())
+        options = SearchOptions(limits, deadline.interrupted, symmetry=True, with_advice=False)
+        with suppress(LoadError), engine(searched, (), options) as run:
             verdict = run.result().verdict
             if isinstance(verdict, Violated):
                 return replace(step_failure_result(result.properties, build, verdict.trace), skipped=result.skipped)
             if not isinstance(verdict, Inconclusive):
                 return result
     return replace(result, verdict=Inconclusive(StepMayFail()))
+
+
+def _confirming_engines(build: ModelBuild) -> Iterator[type[CoverRun | Exploration]]:
+    """Yield the searches to try. Covering is first, because the exact search rarely finishes a default network."""
+    # A browser does not load the covering search.
+    if default_networks(build.model._meta.variables) and sys.platform not in BACK_ENDS:
+        from quorate.analyses.cover.refusals import covering_applies
+        from quorate.analyses.cover.space import CoverRun
+
+        with suppress(LoadError):
+            if covering_applies(build, ()):
+                yield CoverRun
+    yield Exploration
 
 
 def find_step_failure(

@@ -82,6 +82,38 @@ class Sequencer(Model):
     def acks_only_what_was_sent(self):
         return all(self.acked[c] <= self.sent[c] for c in self.Client)
 """
+WINDOW = """\
+from quorate import *
+
+
+class Window(Model):
+    top = Param(64, minimum=1, maximum=64)
+    Data = Message(number=Int(0, top))
+    Ack = Message(number=Int(0, top))
+    network = Network(Data, Ack)
+    sent = Int(0, top, init=0)
+    acked = Int(0, top, init=0)
+
+    @action()
+    def send(self):
+        require(self.sent < self.top)
+        self.sent += 1
+        assert self.sent - self.acked < 40
+        self.network.send(self.Data(self.sent))
+
+    @receive(Data)
+    def on_data(self, m):
+        self.network.send(self.Ack(m.number))
+
+    @receive(Ack)
+    def on_ack(self, m):
+        require(self.acked < m.number <= self.sent)
+        self.acked = m.number
+
+    @invariant
+    def acks_only_what_was_sent(self):
+        return self.acked <= self.sent
+"""
 STORE = """\
 from quorate import *
 
@@ -195,6 +227,15 @@ def test_an_assumption_that_no_step_fails_needs_a_finished_search(quorate, monke
     report = json.loads(quorate("prove", "sequencer.py", "--format", "json").out)
     assert (report["exit_code"], [failure["kind"] for failure in report["possible_failures"]]) == (code, ["assert"])
     assert quorate("test", "--workers", 1).code == code
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("top", "code"), [(30, Exit.HOLDS), (40, Exit.ASSERTION)])
+def test_covering_decides_whether_a_step_fails(monkeypatch, top, code):
+    """The exact search would list every subset of the acknowledgments."""
+    monkeypatch.setattr(failure_search, "MAX_CONFIRMING_STATES", 50_000)
+    Path("window.py").write_text(WINDOW.replace("Param(64,", f"Param({top},"))
+    assert prove(find_model("window.py")).exit_code == code
 
 
 def test_a_lemma_that_a_loss_violates_is_not_listed_as_proved(quorate):
