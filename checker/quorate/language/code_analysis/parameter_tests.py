@@ -349,7 +349,7 @@ def _identity(value: Any) -> Hashable:
     if type(value) is dict:
         return dict, _identity(list(value.items()))
     is_blank = type(value) is object or (type(value) is set and not value)
-    return type(value) if is_blank else id(value)
+    return (type(value),) if is_blank else id(value)
 
 
 def _set_of(keys: list[Any]) -> set[Param]:
