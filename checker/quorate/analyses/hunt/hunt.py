@@ -6,6 +6,7 @@ Each round gives every search of the plan a slice of time, and the slices double
 from __future__ import annotations
 
 import itertools
+import math
 import time
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
@@ -95,15 +96,15 @@ def _search_more_rounds(
     build = build.with_selected_lemmas(safety)
     plan = plan_more_rounds(build, free, safety, starts) if safety and starts else []
     outcome = HuntResult(instances=0, seconds=0.0)
+    interrupted = deadline.interrupted
     for values in plan:
         if deadline.is_over():
             break
         on_progress(describe_search(Strategy.COVERING, values))
-        seconds = deadline.seconds_left if values is plan[-1] else FIRST_SLICES[Strategy.COVERING]
+        # The last search obeys only the deadline, which counts CPU time, so that a busy machine finds the same bugs.
+        seconds, stop = (math.inf, deadline) if values is plan[-1] else (FIRST_SLICES[Strategy.COVERING], interrupted)
         try:
-            result = run_strategy(
-                build.with_parameters(values), safety, Strategy.COVERING, seconds, deadline.interrupted
-            )
+            result = run_strategy(build.with_parameters(values), safety, Strategy.COVERING, seconds, stop)
         except (LoadError, ParameterError, UsageError):
             continue
         outcome = replace(outcome, instances=outcome.instances + 1)

@@ -27,11 +27,11 @@ from quorate.language.derived.waivers import without_rules
 from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.model import Model
 
-HUNT_SECONDS = 150.0
+HUNT_SECONDS = 200.0
 """The CPU time for all hunts of a run. A check's `max_time` lowers it."""
 LIVENESS_SHARE = 0.25
 """The part of that time that the hunts for safety violations leave to those for liveness, if there are any."""
-EDIT_SHARE = 0.2
+EDIT_SHARE = 0.15
 """The part of that time for edits, which are weaker evidence of a bug than a lost proof."""
 
 

@@ -23,6 +23,7 @@ from quorate.analyses.hunt.hunt import hunt
 from quorate.analyses.hunt.novelty import NoveltySearch
 from quorate.analyses.hunt.plan import plan_hunt
 from quorate.compiler.build import ModelBuild
+from quorate.data.errors import Exit
 from quorate.host.deadline import Deadline
 from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits
@@ -130,6 +131,20 @@ def test_the_novelty_search_finds_a_violation_in_few_states(model, steps):
         assert len(exploration.result().trace.steps) - 1 == steps
 
 
+class Started(Rounds):
+    @invariant
+    def stay_close(self):
+        return all(self.round[n] < 3 for n in self.N if self.round[n] > 0)
+
+
+def test_the_novelty_search_can_be_interrupted_before_it_starts():
+    """The initial states are still inserted, and the invariant records on them whether its range is empty."""
+    model = Started()
+    options = SearchOptions(Limits(), lambda: True, threads=1)
+    with Exploration(ModelBuild(model), model._meta.model_properties(), options, NoveltySearch) as exploration:
+        assert exploration.result().exit_code == Exit.INCONCLUSIVE
+
+
 @invariant
 def stays_low(m):
     return all(m.round[n] < 3 for n in m.N)
@@ -205,3 +220,12 @@ def test_the_search_with_the_most_rounds_is_repeated_with_six(fatal_term):
         assert result.values == quiet | {"max_term": 6}
     else:
         assert (result.violation, result.covered[1:]) == (None, (quiet | {"max_term": 6},))
+
+
+@pytest.mark.slow
+def test_waiting_for_the_processor_does_not_end_the_search_with_the_most_rounds():
+    """The deadline's clock stands still, as the CPU time does while other jobs run."""
+    start = {"jobs": 1, "max_term": 3, "fatal_term": 6, "is_loud": False}
+    deadline = Deadline(1e-6, clock=lambda: 0.0)
+    result = hunt(ModelBuild(Terms()), ["max_term"], [], covers=True, starts=[start], deadline=deadline)
+    assert result.values == start | {"max_term": 6}
