@@ -86,7 +86,7 @@ class Writer:
                 f"self.a.add({n})",
                 f"self.b.add({n})",
                 f"self.{self.pick('ab')}.discard({n})",
-                f"self.{self.pick('ab')} = {self.group(n)}",
+                f"self.{self.pick('ab')} = set({self.group(n)})",
                 f"self.level[{n}] = {self.number(n)}",
                 f"self.top = {self.number(n)}",
                 f"self.top = max(self.top, self.level[{n}])",
@@ -95,7 +95,7 @@ class Writer:
                 f"self.done = {self.condition(*names)}",
                 f"self.network.send(self.Ask(src={n}, level={self.number(n)}))",
                 f"self.log[{n}].append({self.pick('012')})",
-                f"self.log[{n}] = self.log[{self.pick(names)}]",
+                f"self.log[{n}] = list(self.log[{self.pick(names)}])",
                 f"for k in self.N:\n            if {self.atom('k')}:\n                {self.pick(self.turns(n))}",
             ]
         )

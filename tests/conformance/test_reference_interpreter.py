@@ -12,13 +12,14 @@ import re
 from pathlib import Path
 
 import pytest
-from hypothesis import HealthCheck, given, note, settings
+from hypothesis import HealthCheck, assume, given, note, settings
 from hypothesis import strategies as st
 from sample_sizes import scaled
 
 import quorate
 from quorate import check
 from quorate.compiler import ir, ir_walk
+from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_model
 from quorate.compiler.ops import COLLECTION_OPERATORS, OPERATORS
 from quorate.data.errors import LoadError
@@ -131,12 +132,19 @@ def compare(text, found, probe, folder):
         assert runs == {name for name, is_violated in found.runs.items() if is_violated}
 
 
+def picks_from_a_set(model):
+    fallback = ModelBuild(model).fallback()
+    return fallback is not None and any(limit.code == "Q111" for limit in fallback.limits)
+
+
 def hold_against(drawn, naive, probe, programs, folder):
     # Use a plain generator, because Hypothesis's would record each of the thousands of draws for a model.
     choose = random.Random(drawn.getrandbits(64))
     text, found = lively(choose, naive, probe, programs, folder)
     note(text)
     try:
+        # The reference interpreter tries only one order of a set. test_set_order.py tests the others.
+        assume(not picks_from_a_set(probe.load(text, folder)()))
         compare(text, found, probe, folder)
     except LoadError as refused:
         # Rarely, a random helper has no inferable return type, or a random loop has no bound.

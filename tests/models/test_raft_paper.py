@@ -97,13 +97,8 @@ def test_a_hunt_finds_a_bug_that_needs_six_terms(tmp_path):
 
 @pytest.mark.full
 def test_an_optimization_of_a_handler_loses_no_claim(tmp_path):
-    run(tmp_path, "new", "mine", "--like", "raft-paper")
-    model = tmp_path / "mine/raft_paper/model.py"
-    source = model.read_text()
-    step_back = "max(self.next_index[i][j] - 1, 1)"
-    assert step_back in source
-    model.write_text(source.replace(step_back, "self.match_index[i][j] + 1"))
-    run(tmp_path / "mine", "test", "--update-behavior")
+    folder = edited_copy(tmp_path, "max(self.next_index[i][j] - 1, 1)", "self.match_index[i][j] + 1")
+    run(folder, "test", "--update-behavior")
 
 
 @pytest.mark.full
