@@ -132,9 +132,11 @@ def compare(text, found, probe, folder):
         assert runs == {name for name, is_violated in found.runs.items() if is_violated}
 
 
-def picks_from_a_set(model):
+def is_beyond_the_reference(model):
+    """The reference interpreter tries one order of a set (Q111), and copies an object that has two names (Q509).
+    test_set_order.py and the tests of objects compare such code with plain Python."""
     fallback = ModelBuild(model).fallback()
-    return fallback is not None and any(limit.code == "Q111" for limit in fallback.limits)
+    return fallback is not None and any(limit.code in ("Q111", "Q509") for limit in fallback.limits)
 
 
 def hold_against(drawn, naive, probe, programs, folder):
@@ -143,8 +145,7 @@ def hold_against(drawn, naive, probe, programs, folder):
     text, found = lively(choose, naive, probe, programs, folder)
     note(text)
     try:
-        # The reference interpreter tries only one order of a set. test_set_order.py tests the others.
-        assume(not picks_from_a_set(probe.load(text, folder)()))
+        assume(not is_beyond_the_reference(probe.load(text, folder)()))
         compare(text, found, probe, folder)
     except LoadError as refused:
         # Rarely, a random helper has no inferable return type, or a random loop has no bound.

@@ -19,7 +19,7 @@ from quorate.language.loading.finder import find_model
 pytestmark = [pytest.mark.never_sampled, pytest.mark.slow_after_first]
 
 MODEL = """\
-import collections, functools, itertools, operator
+import collections, functools, itertools, math, operator
 from collections import Counter
 from quorate import *
 
@@ -261,3 +261,28 @@ def test_a_loop_with_too_many_orders_is_refused(model, monkeypatch):
     with pytest.raises(LoadError, match="more than 23 ways"):
         outcomes(model(FORCE_CPYTHON + "for k in self.four:\n    self.x += k"))
     assert outcomes(model(FORCE_CPYTHON + "for k in sorted(self.four):\n    self.x += k")) == {10}
+
+
+def test_a_loop_condition_of_a_process_can_quantify_in_cpython(model):
+    """A step of the process has a copy of the condition for each way to reach it."""
+    process = """\
+@process
+def count(self):
+    yield "enter"
+    while any(k > self.x for k in self.two):
+        yield "raise_x"
+        self.x += int(math.sqrt(4))
+        if self.x == 2:
+            continue
+
+@invariant
+def stops_at_six(self):
+    return self.x <= 6
+
+@reachable
+def ends(self):
+    return self.x == 6
+"""
+    instance = model("self.x = 0", process)
+    assert ModelBuild(instance).fallback() is not None
+    assert check(instance, strategy="exact").exit_code == Exit.HOLDS

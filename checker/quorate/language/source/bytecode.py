@@ -11,6 +11,7 @@ import sys
 from collections.abc import Sequence
 from importlib.machinery import SourceFileLoader
 from types import CodeType, FunctionType
+from typing import Any
 
 from quorate.language.source.parse_cache import SOURCES_KEY, compile_source, parse_file
 
@@ -31,7 +32,7 @@ def written_code(function: FunctionType) -> CodeType:
 def instrument(function: FunctionType, tree: ast.FunctionDef, transformers: Sequence[ast.NodeTransformer]) -> None:
     """Make a function run its syntax `tree` as the transformers change it. Its globals must have the `HOOKS`."""
     written = written_code(function)
-    tree = copy.deepcopy(tree)
+    tree = _copy_tree(tree)
     for transformer in (_AnnotationRemover(), *transformers):
         tree = transformer.visit(tree)
     # Under its own name, a recursive function would take itself from the wrapper's closure.
@@ -50,6 +51,18 @@ def instrument(function: FunctionType, tree: ast.FunctionDef, transformers: Sequ
         co_firstlineno=written.co_firstlineno,
         co_consts=(*code.co_consts, (_WRITTEN, written)),
     )
+
+
+def _copy_tree(node: Any) -> Any:
+    """Copy a syntax tree. Generated code may use one node twice, and `deepcopy` would let it be transformed twice."""
+    if isinstance(node, list):
+        return list(map(_copy_tree, node))
+    if not isinstance(node, ast.AST):
+        return node
+    copied = copy.copy(node)
+    for name, value in ast.iter_fields(node):
+        setattr(copied, name, _copy_tree(value))
+    return copied
 
 
 class _AnnotationRemover(ast.NodeTransformer):
