@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import sys
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -12,16 +11,14 @@ from typing import TYPE_CHECKING
 from quorate.analyses.prove.assembly import step_failure_result
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
 from quorate.analyses.prove.parameterized.small_instance_check import MAX_INCREASE, MAX_INSTANCE_STATES
-from quorate.analyses.prove.reachability import StateSpaceCache
+from quorate.analyses.prove.reachability import StateSpaceCache, is_coverable
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.proof_results import PossibleFailure, ProofResult
 from quorate.data.reasons.unproved import StepMayFail
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated
-from quorate.extension_table import BACK_ENDS
 from quorate.host.deadline import Deadline
-from quorate.language.fair_loss import default_networks
 from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.types import NetworkType
 from quorate.search.exploration import Exploration
@@ -62,14 +59,10 @@ def require_no_failure(result: ProofResult, build: ModelBuild, deadline: Deadlin
 
 def _confirming_engines(build: ModelBuild) -> Iterator[type[CoverRun | Exploration]]:
     """Yield the searches to try. Covering is first, because the exact search rarely finishes a default network."""
-    # A browser does not load the covering search.
-    if default_networks(build.model._meta.variables) and sys.platform not in BACK_ENDS:
-        from quorate.analyses.cover.refusals import covering_applies
+    if is_coverable(build, ()):
         from quorate.analyses.cover.space import CoverRun
 
-        with suppress(LoadError):
-            if covering_applies(build, ()):
-                yield CoverRun
+        yield CoverRun
     yield Exploration
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -10,14 +9,13 @@ from dataclasses import replace
 from quorate.analyses.prove.bypassed_history import find_bypassed_update
 from quorate.analyses.prove.cti import holds_natively, replay_trace
 from quorate.analyses.prove.parameterized.small_instance_check import MAX_INSTANCE_STATES
-from quorate.analyses.prove.reachability import ReachableSet
+from quorate.analyses.prove.reachability import ReachableSet, is_coverable
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.losses import reads_networks
 from quorate.data.errors import LoadError, ParameterError, UsageError
 from quorate.data.obligations import FailedObligation, Finding
 from quorate.data.trace import Trace
 from quorate.data.verdict import Violated
-from quorate.extension_table import BACK_ENDS
 from quorate.host.deadline import Deadline
 from quorate.language.fair_loss import default_networks
 from quorate.language.model import Model, user_classes
@@ -90,14 +88,12 @@ def search_exactly(build: ModelBuild, lemmas: Sequence[Property], states: int, d
 def reducible_lemmas(build: ModelBuild, lemmas: Sequence[Property]) -> list[Property]:
     """Return the lemmas that read no messages, if covering applies to the model with them."""
     networks = default_networks(build.model._meta.variables)
-    if not lemmas or not networks or sys.platform in BACK_ENDS:
+    if not lemmas or not networks:
         return []
-    from quorate.analyses.cover.refusals import covering_applies
-
     with suppress(LoadError):
         conditions = {lemma: replace(build.system([lemma]), actions=(), constraints=()) for lemma in lemmas}
         reducible = [lemma for lemma, system in conditions.items() if not reads_networks(system, networks)]
-        return reducible if covering_applies(build, reducible) else []
+        return reducible if is_coverable(build, reducible) else []
     return []
 
 
@@ -106,14 +102,13 @@ def find_violation_by_covering(build: ModelBuild, lemmas: Sequence[Property], de
     if not lemmas or deadline.is_over():
         return None
     # Imported lazily, because most proofs need no covering search.
-    from quorate.analyses.cover.refusals import covering_applies
     from quorate.analyses.cover.space import CoverRun
 
     selected = tuple(lemmas)
     limits = Limits(max_memory=default_memory_limit())
     options = SearchOptions(limits, deadline.is_over, threads=1, symmetry=True, with_advice=False)
     with suppress(LoadError, ParameterError, UsageError):
-        if covering_applies(build, selected):
+        if is_coverable(build, selected):
             with CoverRun(build, selected, options, COVERING_WORK) as run:
                 results = run.explore().verdicts.replay_safety(deadlock=False).declared
             return next((item.verdict.trace for item in results if isinstance(item.verdict, Violated)), None)

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Container, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from functools import cached_property, partial
 
 from quorate.compiler.build import ModelBuild
+from quorate.data.errors import LoadError
 from quorate.data.property_kinds import ViolationKind
 from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive
+from quorate.extension_table import BACK_ENDS
+from quorate.language.fair_loss import default_networks
 from quorate.language.properties.base import Property
 from quorate.language.state import State
 from quorate.search.bfs import BreadthFirstSearch
@@ -18,6 +22,18 @@ from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.options import SearchOptions
 from quorate.search.replay import TraceReplayer
+
+
+def is_coverable(build: ModelBuild, properties: Sequence[Property]) -> bool:
+    """Return True if the model has a default network, and a covering search can decide the properties."""
+    # A browser does not load the covering search.
+    if sys.platform in BACK_ENDS or not default_networks(build.model._meta.variables):
+        return False
+    from quorate.analyses.cover.refusals import covering_applies
+
+    with suppress(LoadError):
+        return covering_applies(build, properties)
+    return False
 
 
 class ReachableSet:
