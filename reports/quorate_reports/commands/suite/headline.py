@@ -120,8 +120,7 @@ def _basis(result: SuiteResult) -> str:
     """Say how many of the summary's properties are proved for any size."""
     evidence = [item for item in listed_evidence(result.suites, result.outcomes) if item.strongest.is_passing]
     others = [item for item in evidence if not item.is_proved_for_any_size]
-    is_restricted = any(item.is_proved_for_any_size and not item.is_proved_generally for item in evidence)
-    caveat = ", with exceptions" if is_restricted else ""
+    caveat = ", with exceptions" if any(item.has_proof_with_exceptions for item in evidence) else ""
     if not others:
         return f"; proved for any size{caveat}" if evidence else ""
     verb = "searched" if all(item.strongest is EvidenceKind.SEARCHED for item in others) else "checked"

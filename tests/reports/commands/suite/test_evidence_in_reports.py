@@ -68,6 +68,7 @@ def test_a_property_has_one_line_with_its_scope_and_the_report_lists_its_lemmas(
     Path("quorate.toml").write_text(SUITE)
     output = quorate("test", "--workers", "1").out
     assert re.search(f"\nLow votes +proved for any size {scope}.*\n  in Derived +holds", output)
+    assert ("with exceptions" in output) == (scope == "within the bounds")
     page = BeautifulSoup(Path("quorate-out/test-report.html").read_text(encoding="utf-8"), "html.parser")
     assert "low_votes: proved with low_terms" in page.select_one(".lemmas").text
     assert f"z3 {z3.get_version_string()}" in page.select_one(".provenance").text
