@@ -47,6 +47,7 @@ def test_known_releases_are_recorded():
         "1.4.0",
         "1.5.0",
         "1.6.0",
+        "2.0.0",
     }
 
 

@@ -1,3 +1,3 @@
 """The release number. The build reads it from here, and no stored file records it."""
 
-__version__ = "1.6.0"
+__version__ = "2.0.0"
