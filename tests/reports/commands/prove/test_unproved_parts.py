@@ -114,6 +114,35 @@ class Window(Model):
     def acks_only_what_was_sent(self):
         return self.acked <= self.sent
 """
+LATE_OVERFLOW = """\
+from quorate import *
+
+
+class Clock(Model):
+    N = Node(2)
+    Ping = Message(dst=N, value=Int(0, 7))
+    network = Network(Ping)
+    clock = Int(0, 12, init=0)
+    seen = Option({kind}, init={empty})
+
+    @action(n=N, value=Int(0, 7))
+    def ping(self, n, value):
+        self.network.send(self.Ping(n, value))
+
+    @receive(Ping)
+    def on_ping(self, m):
+        pass
+
+    @action
+    def tick(self):
+        require(self.clock < 12 and self.seen is not None)
+        self.clock += 1
+        self.seen.{add}(self.clock)
+
+    @invariant
+    def starts_empty(self):
+        return self.clock > 0 or not self.seen
+"""
 STORE = """\
 from quorate import *
 
@@ -236,6 +265,17 @@ def test_covering_decides_whether_a_step_fails(monkeypatch, top, code):
     monkeypatch.setattr(failure_search, "MAX_CONFIRMING_STATES", 50_000)
     Path("window.py").write_text(WINDOW.replace("Param(64,", f"Param({top},"))
     assert prove(find_model("window.py")).exit_code == code
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize(
+    ("kind", "empty", "add"), [("Set(Int(0, 11))", "set()", "add"), ("Seq(Int(0, 11), 20)", "[]", "append")]
+)
+def test_an_element_out_of_range_is_not_excused_as_a_capacity(kind, empty, add):
+    """Below an `Option`, the proof passed "assuming no capacity is exceeded" if a brief search missed the failure."""
+    Path("clock.py").write_text(LATE_OVERFLOW.format(kind=kind, empty=empty, add=add))
+    assert prove(find_model("clock.py")).exit_code == Exit.MODEL_FAULT
 
 
 def test_a_lemma_that_a_loss_violates_is_not_listed_as_proved(quorate):
