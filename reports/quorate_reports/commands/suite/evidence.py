@@ -209,11 +209,9 @@ class PropertyEvidence:
 
     @property
     def has_proof_with_exceptions(self) -> bool:
-        """True if a proof for any size omits a value of an option, has a fixed bound, or assumes that no step fails."""
-        if not self.is_proved_for_any_size:
-            return False
-        has_fixed_bound = any(scope.bounds for scope in self._proofs) and not self._free_limits()
-        return bool(self._options) or has_fixed_bound or any(scope.possible_failures for scope in self._proofs)
+        """True if a proof for any size lacks the default options, has a bound, or assumes that no step fails."""
+        has_caveat = any(scope.bounds or scope.possible_failures for scope in self._proofs)
+        return self.is_proved_for_any_size and (bool(self._options) or has_caveat)
 
     def _search_verdict(self, searches: Sequence[SuiteClaim]) -> str:
         if self.is_proved_generally:

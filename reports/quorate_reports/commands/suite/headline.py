@@ -118,7 +118,8 @@ def _describe_uncompared(edits: Sequence[LostClaim]) -> str:
 
 def _basis(result: SuiteResult) -> str:
     """Say how many of the summary's properties are proved for any size."""
-    evidence = [item for item in listed_evidence(result.suites, result.outcomes) if item.strongest.is_passing]
+    listed = listed_evidence(result.suites, result.outcomes)
+    evidence = [item for item in listed if item.strongest.is_passing or item.strongest is EvidenceKind.INCONCLUSIVE]
     others = [item for item in evidence if not item.is_proved_for_any_size]
     caveat = ", with exceptions" if any(item.has_proof_with_exceptions for item in evidence) else ""
     if not others:

@@ -8,6 +8,8 @@ import pytest
 import z3
 from bs4 import BeautifulSoup
 
+from quorate import run_suite
+from quorate_reports.commands.suite.headline import format_suite_headline
 from quorate_reports.html.provenance import describe_provenance
 
 MODEL = """
@@ -52,6 +54,18 @@ parameters = { n = "any", top = "any" }
 [[check]]
 model = "terms.py:Derived"
 """
+UNDECIDED_SUITE = """
+[[check]]
+model = "terms.py:Terms"
+engine = "prove"
+parameters = { n = "any", top = "any" }
+properties = ["low_terms"]
+[[check]]
+model = "terms.py:Terms"
+properties = ["low_votes"]
+max_states = 2
+verdict = "inconclusive"
+"""
 
 
 @pytest.mark.slow
@@ -68,10 +82,17 @@ def test_a_property_has_one_line_with_its_scope_and_the_report_lists_its_lemmas(
     Path("quorate.toml").write_text(SUITE)
     output = quorate("test", "--workers", "1").out
     assert re.search(f"\nLow votes +proved for any size {scope}.*\n  in Derived +holds", output)
-    assert ("with exceptions" in output) == (scope == "within the bounds")
+    assert "with exceptions" in output.partition("\nLow votes")[0]
     page = BeautifulSoup(Path("quorate-out/test-report.html").read_text(encoding="utf-8"), "html.parser")
     assert "low_votes: proved with low_terms" in page.select_one(".lemmas").text
     assert f"z3 {z3.get_version_string()}" in page.select_one(".provenance").text
+
+
+@pytest.mark.slow
+def test_the_headline_counts_an_undecided_property():
+    Path("terms.py").write_text(MODEL.format(bound="self.term[i] < self.top"))
+    Path("quorate.toml").write_text(UNDECIDED_SUITE)
+    assert "1 of 2 properties proved" in format_suite_headline(run_suite("quorate.toml", workers=1))
 
 
 def test_the_commit_is_qualified_unless_it_has_the_files(tmp_path):
