@@ -112,7 +112,7 @@ def _describe_change(checks: Sequence[CheckOutcome], previous: PreviousVersions,
     recounted = list(dict.fromkeys(action for check in checks for action in check.changes.recounted_actions))
     # Without the old version, the changed actions cannot be told from those that merely run in other states.
     by_counts = [f"the number of steps changed for {join_names(recounted)}"] if recounted else []
-    by_counts += [check.differences[0] for check in checks if check.changes.differing_actions]
+    by_counts += dict.fromkeys(check.differences[0] for check in checks if check.changes.differing_actions)
     change = BehaviorChange(tuple(checks), tuple([*facts, *by_counts] or ["the reachable states changed"]))
     errors: list[str] = []
     with OptionalStep("not compared with the previous version", errors.append):

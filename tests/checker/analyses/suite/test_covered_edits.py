@@ -231,3 +231,10 @@ def test_a_difference_that_only_z3_finds_is_a_change(after):
     result = after(("src=p, version=0", "src=p, version=int(self.writes == 2 and self.version[p] > 0)"))
     assert result.exit_code == Exit.VACUOUS
     assert result.outcomes[0].differences == ("the steps of gossip changed",)
+
+
+def test_a_change_that_two_checks_share_is_stated_once(after):
+    suite = SAFETY + SAFETY.replace("two", "three").replace("2 }", "3 }")
+    [change] = after(("self.seen = True", "self.seen = not self.is_broken"), suite=suite).changes
+    assert len(change.checks) == 2
+    assert change.lines.count("the steps of merge changed") == 1
