@@ -84,13 +84,14 @@ EDITS = [
         {MERGE: f"if offered[k] <= self.known[i][k] + 2:\n                {MERGE}"},
     ),
     # The behavior stays, but the majority decides when the history variable `winner` is written.
+    # The claim about `winner` covers every size, and z3 compares the two versions only at some.
     Edit(
         "a majority is respelled",
         "raft",
         ELECTIONS,
         {"return len(group) >= self.majority": "return 2 * len(group) > self.servers"},
-        ("verified",),
-        Exit.VACUOUS,
+        ("undecided",),
+        Exit.INCONCLUSIVE,
     ),
     harmless(
         "the reply handler commits",
@@ -145,12 +146,13 @@ EDITS = [
         {MERGE: "if offered[k] > self.known[i][k]:\n                self.known[i][k] = offered[k]"},
         same_behavior=True,
     ),
+    # The action differs only in unreachable states, which z3 cannot exclude.
     harmless(
         "a node skips its own entry",
         "gossip",
         "gossip.py",
         {MERGE: f"if k != i:\n                {MERGE}"},
-        same_behavior=True,
+        same_behavior=False,
     ),
     harmless(
         "an update is spelled out",
