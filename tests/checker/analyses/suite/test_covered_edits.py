@@ -234,7 +234,8 @@ def test_a_difference_that_only_z3_finds_is_a_change(after):
 
 
 def test_a_change_that_two_checks_share_is_stated_once(after):
-    suite = SAFETY + SAFETY.replace("two", "three").replace("2 }", "3 }")
-    [change] = after(("self.seen = True", "self.seen = not self.is_broken"), suite=suite).changes
+    model = MODEL + "\n\nclass Derived(Rumor):\n    pass\n"
+    suite = SAFETY.replace("m.py", "m.py:Rumor") + SAFETY.replace("two", "derived").replace("m.py", "m.py:Derived")
+    [change] = after(("self.seen = True", "self.seen = not self.is_broken"), model=model, suite=suite).changes
     assert len(change.checks) == 2
     assert change.lines.count("the steps of merge changed") == 1
