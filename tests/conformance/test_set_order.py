@@ -227,6 +227,41 @@ def test_the_least_of_some_ordered_nodes_compiles(model, pick):
     assert ModelBuild(instance).fallback() is None
 
 
+ENTRIES = """\
+N = Node(2, symmetric=False)
+Rest = Record(value=K)
+Entry = Record(index=K, owner=N, rest=Rest)
+entries = Set(Entry, capacity=4, init=set())
+
+@invariant
+def is_listed(self):
+    return self.x in (0, 2, 11, 12)
+"""
+FILL = """\
+for n in self.N:
+    for k in range(1, 3):
+        self.entries.add(self.Entry(index=1, owner=n, rest=self.Rest(value=k)))
+"""
+
+
+@pytest.mark.parametrize("pick", ["max({}, key={})", "sorted({}, key={})[3]"])
+@pytest.mark.parametrize(
+    ("key", "expected"),
+    [
+        ("(e.index, -e.owner.index, e.rest.value)", {2}),
+        ("(e.index, e.rest.value)", {2, 12}),
+        ("(e.index, e.owner.index)", {11, 12}),
+        ("(e.index, e.owner.index, e.rest.value // 3)", {11, 12}),
+    ],
+)
+def test_a_key_compiles_only_if_it_has_every_field(model, pick, key, expected):
+    best = pick.format("self.entries", f"lambda e: {key}")
+    instance = model(f"{FILL}best = {best}\nself.x = 10 * best.owner.index + best.rest.value", ENTRIES)
+    assert outcomes(instance) == expected
+    assert (ModelBuild(instance).fallback() is None) == (len(expected) == 1)
+    assert check(instance, strategy="exact").assert_holds().states.distinct == 1 + len(expected)
+
+
 def test_a_dict_keeps_the_order_of_a_type(model):
     instance = model(
         "d = {n: 0 for n in self.N if n.index > 0}\nself.x = next(iter(d)).index", "N = Node(3, symmetric=False)"
