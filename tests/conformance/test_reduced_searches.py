@@ -36,10 +36,11 @@ TESTS = [
 ]  # fmt: skip
 EFFECTS = [
     "self.a = (self.a + 1) % 3", "self.b = min(2, self.b + v)", "self.c = self.a", "self.b = self.cell.value",
-    "self.cell.key = v", "self.cell.value = 1 - v", "self.maybe = self.cell", "self.maybe = None",
+    "self.cell.key = v", "self.cell.value = 1 - v", "self.maybe = self.cell._replace()", "self.maybe = None",
     "self.entries.add(self.Entry(key=v, value={t}))", "self.entries.add(self.cell)", "self.entries.discard(self.cell)",
     "self.log = self.log[:1] + (self.Entry(key={t}, value=v),)", "self.log.clear()",
-    "for e in self.entries: self.c = e.value", "if {test}: return", "if {test}: self.a = {n}",
+    "for e in sorted(self.entries, key=lambda x: (x.key, x.value)): self.c = e.value",
+    "if {test}: return", "if {test}: self.a = {n}",
     "within(len(self.network) < 2); self.network.send(self.Ask(src=0, dst=0, term=v))",
     "within(len(self.network) < 2); self.network.send(self.Tell(src=0, dst=v, entry=self.cell))",
 ]  # fmt: skip
