@@ -262,6 +262,21 @@ def test_a_key_compiles_only_if_it_has_every_field(model, pick, key, expected):
     assert check(instance, strategy="exact").assert_holds().states.distinct == 1 + len(expected)
 
 
+def test_a_record_without_fields_ties_with_none(model):
+    members = "Ping = Message()\npings = Set(Ping | None, init={None, Ping()})"
+    instance = model("self.x = 1 + int(max(self.pings, key=lambda p: -self.x) is None)", members)
+    assert ModelBuild(instance).fallback() is not None
+    assert outcomes(instance) == {1, 2}
+
+
+@pytest.mark.parametrize("key", ["(k // 4, None if k == 2 else k, k)", "(k, None if k == 4 else k)"])
+def test_a_none_in_a_later_key_fails_as_in_python(model, key):
+    """Compiled code compared such a key only among the best elements, and even if only one was left."""
+    body = f"self.x = max(self.four, key=lambda k: {key})"
+    result = check(model(body, "@invariant\ndef small(self):\n    return self.x < 5"), strategy="exact")
+    assert result.exit_code == (Exit.MODEL_FAULT if FAILS in python_outcomes(body) else Exit.HOLDS)
+
+
 def test_a_dict_keeps_the_order_of_a_type(model):
     instance = model(
         "d = {n: 0 for n in self.N if n.index > 0}\nself.x = next(iter(d)).index", "N = Node(3, symmetric=False)"
