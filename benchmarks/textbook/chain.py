@@ -29,7 +29,7 @@ class Chain(Model):
     @action(s=Server)
     def answer(self, s):
         require(s.index == self.servers - 1)
-        self.answered = self.log[s]
+        self.answered = list(self.log[s])
 
     @invariant
     def answered_is_everywhere(self):

@@ -48,7 +48,7 @@ class German(Model):
         self.command = self.asks[c]
         self.served = c
         self.asks[c] = Letter.EMPTY
-        self.to_invalidate = self.sharers
+        self.to_invalidate = set(self.sharers)
 
     @action(c=Client)
     def invalidate(self, c):
