@@ -15,19 +15,27 @@ from pathlib import Path
 import pytest
 
 import quorate
+import quorate_models
 from quorate.analyses.disk_search.checkpoint import CheckpointCodec
 from quorate.analyses.disk_search.resume_key import compute_resume_key
 from quorate.analyses.disk_search.search_directory import SearchDirectory
+from quorate.analyses.disk_search.stored_parameters import instance_to_resume
 from quorate.analyses.disk_search.stored_text import as_stored
 from quorate.codegen.coverage import plan_coverage
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import QuorateError
+from quorate.language.loading.earlier_texts import TEXTS_FOLDER
 from quorate.language.transform.generated_steps import with_lock_cycle_check
 
 HERE = Path(__file__).parent
 RECORDER = runpy.run_path(str(HERE / "shipped_searches.py"))
 RELEASES = sorted(path.parent.name for path in HERE.glob(f"*/{RECORDER['ARCHIVE']}"))
 BEFORE_RAFT_FULL = ("b837b05", "86bd0b6", "78f4786d")
+CHANGED_MODULES = {
+    ".".join(path.relative_to(release).with_suffix("").parts)
+    for release in (Path(quorate_models.__file__).parent / TEXTS_FOLDER).iterdir()
+    for path in release.rglob("*.py")
+}
 
 TRANSACTIONS = "corrected the transaction rules"
 TIMERS = "corrected the timers of crashed nodes"
@@ -91,7 +99,11 @@ def model_class(search):
 
 def stored_model(folder):
     """Return the model of a search with the stored parameters, and with the text of its release if that has changed."""
-    return as_stored(model_class(folder.name), folder)
+    model = model_class(folder.name)
+    # `as_stored` compiles the model, which would take minutes for each release.
+    if any(cls.__module__ in CHANGED_MODULES for cls in model.__mro__):
+        return as_stored(model, folder)
+    return instance_to_resume(model, folder, {})
 
 
 @pytest.fixture(scope="module")
