@@ -3,8 +3,9 @@
 import pytest
 
 from quorate import check
+from quorate.data.reasons.vacuous import NothingCanFail
 from quorate.data.trace import TEMPORAL_KINDS, violation_name
-from quorate.data.verdict import Holds, HoldsWithinBounds, Violated
+from quorate.data.verdict import Holds, HoldsWithinBounds, Vacuous, Violated
 from quorate_reports.diagrams.sequence.diagram import build_diagram
 from quorate_reports.diagrams.sequence.svg import sequence_to_svg
 
@@ -52,8 +53,9 @@ def test_checker_confirms_pinned_verdicts_and_variant_claims(said, model_of, cac
         picture = repository / "docs/gallery" / f"{said.name.replace(':', '-')}.svg"
         assert picture.read_text(encoding="utf-8") == sequence_to_svg(build_diagram(result.verdict.trace))
     if said.hides:
-        # Every property holds, and none holds vacuously.
-        assert isinstance(result.verdict, Holds | HoldsWithinBounds)
+        # Every property holds, unless the size is too small for any to fail.
+        is_too_small = isinstance(result.verdict, Vacuous) and isinstance(result.verdict.why, NothingCanFail)
+        assert isinstance(result.verdict, Holds | HoldsWithinBounds) or is_too_small
 
 
 def agrees(result, expected):
