@@ -195,6 +195,7 @@ baselines: $(RUNTIME)
 	@set -e; for lock in models/quorate_models/suites/*.lock; do \
 		rm -rf build/baseline; \
 		$(BIN)/quorate new build/baseline --like $$(basename $$lock .lock) >/dev/null; \
+		rm build/baseline/quorate.lock; \
 		$(BIN)/quorate test build/baseline --update; \
 		cp build/baseline/quorate.lock $$lock; \
 	done

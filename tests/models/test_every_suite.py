@@ -94,6 +94,7 @@ def test_protocol_index_is_current():
 
 
 @pytest.mark.slow
+@pytest.mark.never_sampled
 @pytest.mark.parametrize("name", ["raft", "raft-full", "raft-paper", "paxos-paper", "gossip-paper"])
 def test_shipped_baseline_has_the_current_checks_and_fingerprints(name):
     """`make baselines` updates it. The tests of the copies also compare its counts."""
@@ -107,6 +108,7 @@ def test_shipped_baseline_has_the_current_checks_and_fingerprints(name):
         properties = property_fingerprints(source, [subject.name for subject in recorded])
         assert recorded
         assert recorded <= {*properties.values(), *source.assertions()}
+        assert records[check.label].code.actions == source.step_code().actions
 
 
 @pytest.mark.slow
