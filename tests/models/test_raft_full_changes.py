@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from git_projects import commit_project
 
 from quorate.analyses.suite.shipped import read_shipped_suite
 from quorate.data.errors import Exit
@@ -23,6 +24,7 @@ def run_changed(quorate, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     assert quorate("new", "mine", "--like", "raft-full").code == Exit.HOLDS
     monkeypatch.chdir("mine")
+    commit_project()
 
     def run(names, *options):
         for name in names:
