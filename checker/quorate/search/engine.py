@@ -162,18 +162,16 @@ class SearchEngine(ABC):
             self.last_report = now
             self.on_progress(self.progress(now - self.start_time))
 
-    def _cpu_seconds(self) -> float:
-        return time.process_time() - self.start_cpu_time
-
     def _is_long_running(self) -> bool:
-        return self._cpu_seconds() >= LONG_SEARCH_SECONDS
+        return time.process_time() - self.start_cpu_time >= LONG_SEARCH_SECONDS
 
     def _should_optimize(self) -> bool:
         """Return True once unoptimized code has run for as long as optimizing it would take, in this search and in
         earlier ones. They have then cost at most about twice as much as with the better choice."""
-        if not self.kernel.code.quick or not self._is_long_running():
+        seconds = time.process_time() - self.start_cpu_time
+        if not self.kernel.code.quick or seconds < LONG_SEARCH_SECONDS:
             return False
-        return self._earlier_seconds + self._cpu_seconds() >= self.kernel.optimize_seconds
+        return self._earlier_seconds + seconds >= self.kernel.optimize_seconds
 
     @cached_property
     def _earlier_seconds(self) -> float:
@@ -181,8 +179,9 @@ class SearchEngine(ABC):
 
     def _record_usage(self) -> None:
         """Let a repetition of this finished search count its time toward optimization."""
-        if self._is_long_running():
-            self.kernel.code.usage.write_json(self._earlier_seconds + self._cpu_seconds())
+        seconds = time.process_time() - self.start_cpu_time
+        if seconds >= LONG_SEARCH_SECONDS:
+            self.kernel.code.usage.write_json(self._earlier_seconds + seconds)
 
     def _optimize_kernel(self) -> None:
         start = time.perf_counter()
