@@ -5,9 +5,11 @@ the compiler makes users restart their searches. If that is intended, add a row 
 list the searches in `REFUSED`. Regression: adding `@milestone` to Raft and Paxos made their searches count as edited.
 """
 
+import collections
 import fnmatch
 import functools
 import json
+import re
 import runpy
 import tarfile
 from pathlib import Path
@@ -179,16 +181,43 @@ def test_stored_searches_of_all_shipped_models_open(release, tmp_path, prepare):
     assert unexpected_results(release, unpack(release, tmp_path), prepare) == {}
 
 
+def contents(folder):
+    """Return the files of a search, without what differs between two recordings: random names and the duration."""
+    files = {path.name: path.read_bytes() for path in folder.iterdir()}
+    if "levels.json" in files:
+        files["levels.json"] = re.sub(rb'(level-\d+-\d+)-\w+|"seconds": [\d.e-]+', rb"\1", files["levels.json"])
+    return frozenset((re.sub(r"(level-\d+-\d+)-\w+", r"\1", name), content) for name, content in files.items())
+
+
+@pytest.fixture(scope="module")
+def resumable(tmp_path_factory):
+    """The folders that must resume, by shipped model. A search that several releases stored alike is listed once."""
+    distinct = {}
+    for release in RELEASES:
+        for folder in unpack(release, tmp_path_factory.mktemp(f"{release}-")):
+            if expected_refusal(release, folder.name) is None:
+                distinct.setdefault((folder.name, contents(folder)), folder)
+    by_model = collections.defaultdict(list)
+    for folder in sorted(distinct.values(), key=lambda folder: folder.name):
+        by_model[re.split("[.+]", folder.name)[0]].append(folder)
+    assert by_model.keys() == RECORDER["ENTRY_POINTS"].names
+    return by_model
+
+
 @pytest.mark.full
-@pytest.mark.parametrize("release", RELEASES)
-def test_stored_searches_of_all_shipped_models_continue_like_fresh_ones(release, tmp_path):
-    for folder in unpack(release, tmp_path):
-        if expected_refusal(release, folder.name) is None:
-            names, options = stored_request(folder)
-            model = stored_model(folder)
-            check = functools.partial(quorate.check, model, properties=names, max_depth=4, threads=1, **options)
-            resumed = check(store=folder, resume=True)
+@pytest.mark.parametrize("shipped", sorted(RECORDER["ENTRY_POINTS"].names))
+def test_stored_searches_continue_like_fresh_ones(shipped, resumable, tmp_path_factory):
+    fresh_results = {}
+    for folder in resumable[shipped]:
+        names, options = stored_request(folder)
+        model = stored_model(folder)
+        check = functools.partial(quorate.check, model, properties=names, max_depth=4, threads=1, **options)
+        resumed = check(store=folder, resume=True)
+        request = type(model), repr((model._meta.parameter_values, names, options))
+        if request not in fresh_results:
             # In memory, a search with `late=` skips the transient states, which a search on disk counts.
-            fresh = check(store=None if model._meta.late_bound is None else tmp_path / f"fresh-{folder.name}")
-            assert resumed.verdict.name == fresh.verdict.name, folder.name
-            assert resumed.verdict.name == "violated" or resumed.levels == fresh.levels, folder.name
+            store = None if model._meta.late_bound is None else tmp_path_factory.mktemp("fresh")
+            fresh_results[request] = check(store=store)
+        fresh = fresh_results[request]
+        assert resumed.verdict.name == fresh.verdict.name, folder
+        assert resumed.verdict.name == "violated" or resumed.levels == fresh.levels, folder
