@@ -62,6 +62,12 @@ class Project:
     def output(self) -> Path:
         return self.folder.with_suffix(".out")
 
+    def commit(self) -> None:
+        """Commit the copy, because `quorate test` verifies an edit only after comparing it with the earlier code."""
+        identity = ["-c", "user.name=Benchmark", "-c", "user.email=benchmark@example.org"]
+        for arguments in (["init"], ["add", "."], ["commit", "--message", "Start from raft-full"]):
+            subprocess.run(["git", *identity, *arguments], cwd=self.folder, check=True, capture_output=True)
+
     def start(self) -> subprocess.Popen[bytes]:
         variables = environment(self.folder.with_suffix(".cache")) | {"PYTHONUNBUFFERED": "1"}
         with self.output.open("w") as output:
@@ -126,6 +132,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         project = Project(Path(folder) / "mine")
         subprocess.run([QUORATE, "new", project.folder, "--like", "raft-full"], check=True, stdout=subprocess.DEVNULL)
+        project.commit()
         whole = None
         for situation, seconds in measure(project):
             whole = whole or seconds
