@@ -277,6 +277,22 @@ def test_a_none_in_a_later_key_fails_as_in_python(model, key):
     assert result.exit_code == (Exit.MODEL_FAULT if FAILS in python_outcomes(body) else Exit.HOLDS)
 
 
+@pytest.mark.parametrize(
+    "pick",
+    [
+        "max(range(2), key=lambda k: (self.last[k], k))",
+        "min(range(1), key=lambda k: self.last[k])",
+        "int(max(self.last[k] for k in range(1)) is None)",
+    ],
+)
+def test_a_none_that_python_never_compares_is_refused(model, pick):
+    """Compiled code fails on any None, which was reported as an internal error."""
+    instance = model(f"self.x = {pick}", "last = Map(Int(0, 1), Option(Int(0, 1)), init=None)")
+    with pytest.raises(LoadError) as raised:
+        check(instance)
+    assert "min and max cannot take None" in raised.value.diagnostics[0].message
+
+
 def test_a_dict_keeps_the_order_of_a_type(model):
     instance = model(
         "d = {n: 0 for n in self.N if n.index > 0}\nself.x = next(iter(d)).index", "N = Node(3, symmetric=False)"

@@ -344,13 +344,15 @@ class TemporalIR:
 class Site:
     """The location of a check that may fail. `kind` is "range", "index", …, "require", "within" or "assert".
     `is_written` is false for a compiler-generated condition, which coverage ignores. `in_history` is true for a check
-    that the model without history variables does not make. `is_late` is true for the guards of `Network(late=N)`."""
+    that the model without history variables does not make. `is_late` is true for the guards of `Network(late=N)`.
+    `in_extremum` is true for the test for None in `min` or `max`, which also fails where Python compares no None."""
 
     kind: str
     span: Span = field(compare=False, repr=False)
     is_written: bool = field(default=True, compare=False, repr=False)
     in_history: bool = field(default=False, compare=False, repr=False)
     is_late: bool = field(default=False, compare=False, repr=False)
+    in_extremum: bool = field(default=False, compare=False, repr=False)
 
     @property
     def is_by_author(self) -> bool:

@@ -12,7 +12,7 @@ from itertools import pairwise
 from typing import assert_never
 
 from quorate.codegen.kernel import Kernel
-from quorate.data.errors import BUG_REPORT_HINT, InternalError
+from quorate.data.errors import BUG_REPORT_HINT, Diagnostic, InternalError, LoadError
 from quorate.data.property_kinds import TraceKind, state_count
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault, violated_constraint
@@ -156,6 +156,11 @@ class TraceReplayer:
         if fault is None and site.kind == "overflow":
             message = "integer overflow: a value here exceeds 2**61, the limit of Quorate's compiled kernel"
             fault = Fault("overflow", message, name, {}, site.span)
+        if fault is None and site.in_extremum:
+            message = "min and max cannot take None, even if it is the only value or ties with another None"
+            hint = "skip such elements, or replace None with a number, as in -1 if x is None else x"
+            diagnostic = Diagnostic("Q305", message, site.span, hint)
+            raise LoadError(f"{name} cannot be checked", diagnostics=(diagnostic,))
         if fault is None:
             raise self.mismatch("a runtime error occurs in the kernel, but not in Python")
         return self.build_trace("fault", None, path, fault)
