@@ -13,7 +13,7 @@ from quorate.analyses.suite.result import SuiteResult
 from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
 from quorate_reports.commands.suite.losses import describe_losses
-from quorate_reports.commands.suite.summary import listed_evidence
+from quorate_reports.commands.suite.summary import listed_evidence, unchecked_highlights
 from quorate_reports.text.console import BAD, GOOD, WARN
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import failure_label
@@ -117,9 +117,10 @@ def _describe_uncompared(edits: Sequence[LostClaim]) -> str:
 
 
 def _basis(result: SuiteResult) -> str:
-    """Say how many of the summary's properties are proved for any size."""
-    listed = listed_evidence(result.suites, result.outcomes)
-    evidence = [item for item in listed if item.strongest.is_passing or item.strongest is EvidenceKind.INCONCLUSIVE]
+    """Say how many of the summary's properties are proved for any size, unless one was not checked at all."""
+    if not result.is_partial and (names := unchecked_highlights(result.suites, result.outcomes)):
+        return f", but {join_names(names)} {'were' if names[1:] else 'was'} not checked"
+    evidence = listed_evidence(result.suites, result.outcomes)
     others = [item for item in evidence if not item.is_proved_for_any_size]
     caveat = ", with exceptions" if any(item.has_proof_with_exceptions for item in evidence) else ""
     if not others:

@@ -127,6 +127,23 @@ def listed_evidence(suites: Sequence[Suite], outcomes: Sequence[CheckOutcome]) -
     return [item for suite in suites for item in _collect_evidence(_outcomes_of(suite, correct))]
 
 
+def unchecked_highlights(suites: Sequence[Suite], outcomes: Sequence[CheckOutcome]) -> list[str]:
+    """Return the highlighted properties about which no check of a correct model has a claim.
+
+    A property that a big check selects by name is left to `--all` on purpose, so it is not returned.
+    """
+    unchecked: list[str] = []
+    for suite in suites:
+        own = _outcomes_of(suite, outcomes)
+        claims = [claim for outcome in own if not outcome.check.is_broken_variant for claim in outcome.claims]
+        checked = {name for claim in claims for name in (claim.subject.name, claim.property_name)}
+        for check in suite.checks:
+            if check.is_big and isinstance(check, PropertyCheck) and not check.is_broken_variant:
+                checked.update(check.properties)
+        unchecked += (name for check in suite.checks for name in check.origin.highlight if name not in checked)
+    return list(dict.fromkeys(unchecked))
+
+
 def _largest(configurations: Sequence[Configuration], model: ModelFacts) -> list[str]:
     """Describe the largest configurations, and count those that exceed the limit on lines."""
     phrases = describe_largest(configurations, model)

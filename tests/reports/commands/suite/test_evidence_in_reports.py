@@ -54,17 +54,37 @@ parameters = { n = "any", top = "any" }
 [[check]]
 model = "terms.py:Derived"
 """
-UNDECIDED_SUITE = """
+PROOF_OF_LOW_TERMS = """
 [[check]]
 model = "terms.py:Terms"
 engine = "prove"
 parameters = { n = "any", top = "any" }
 properties = ["low_terms"]
+"""
+UNDECIDED_CHECK = """
 [[check]]
 model = "terms.py:Terms"
 properties = ["low_votes"]
 max_states = 2
 verdict = "inconclusive"
+"""
+BIG_CHECK = """
+[[check]]
+model = "terms.py:Terms"
+properties = ["low_votes"]
+size = "big"
+"""
+ONE_VOTER = """
+    @invariant
+    def one_voter(self):
+        return sum(self.voted[i] > 0 for i in self.N) <= 1
+"""
+VACUOUS_CHECK = """
+[[check]]
+model = "terms.py:Derived"
+parameters = { n = 1 }
+properties = ["one_voter"]
+verdict = "vacuous"
 """
 
 
@@ -91,8 +111,28 @@ def test_a_property_has_one_line_with_its_scope_and_the_report_lists_its_lemmas(
 @pytest.mark.slow
 def test_the_headline_counts_an_undecided_property():
     Path("terms.py").write_text(MODEL.format(bound="self.term[i] < self.top"))
-    Path("quorate.toml").write_text(UNDECIDED_SUITE)
+    Path("quorate.toml").write_text(PROOF_OF_LOW_TERMS + UNDECIDED_CHECK)
     assert "1 of 2 properties proved" in format_suite_headline(run_suite("quorate.toml", workers=1))
+
+
+@pytest.mark.slow
+def test_the_headline_counts_a_property_that_cannot_fail_at_the_checked_size():
+    Path("terms.py").write_text(MODEL.format(bound="self.term[i] < self.top") + ONE_VOTER)
+    Path("quorate.toml").write_text(PROOF_OF_LOW_TERMS + VACUOUS_CHECK)
+    assert "1 of 2 properties proved" in format_suite_headline(run_suite("quorate.toml", workers=1))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("other_checks", "ending"),
+    [("", ", but low_votes was not checked"), (BIG_CHECK, "; proved for any size, with exceptions")],
+    ids=["no check", "a big check"],
+)
+def test_the_headline_names_a_highlighted_property_without_a_check(other_checks, ending):
+    Path("terms.py").write_text(MODEL.format(bound="self.term[i] < self.top"))
+    Path("quorate.toml").write_text('highlight = ["low_terms", "low_votes"]' + PROOF_OF_LOW_TERMS + other_checks)
+    headline = format_suite_headline(run_suite("quorate.toml", workers=1))
+    assert headline.endswith(f"every verdict is as expected{ending}")
 
 
 def test_the_commit_is_qualified_unless_it_has_the_files(tmp_path):
