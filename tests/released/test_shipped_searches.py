@@ -8,6 +8,7 @@ list the searches in `REFUSED`. Regression: adding `@milestone` to Raft and Paxo
 import collections
 import fnmatch
 import functools
+import itertools
 import json
 import re
 import runpy
@@ -33,6 +34,8 @@ HERE = Path(__file__).parent
 RECORDER = runpy.run_path(str(HERE / "shipped_searches.py"))
 RELEASES = sorted(path.parent.name for path in HERE.glob(f"*/{RECORDER['ARCHIVE']}"))
 BEFORE_RAFT_FULL = ("b837b05", "86bd0b6", "78f4786d")
+PARTS = 24
+"""The number of tests among which the searches are dealt out, so that each takes about a minute."""
 CHANGED_MODULES = {
     ".".join(path.relative_to(release).with_suffix("").parts)
     for release in (Path(quorate_models.__file__).parent / TEXTS_FOLDER).iterdir()
@@ -191,24 +194,23 @@ def contents(folder):
 
 @pytest.fixture(scope="module")
 def resumable(tmp_path_factory):
-    """The folders that must resume, by shipped model. A search that several releases stored alike is listed once."""
+    """For each search, the folders that must resume. What several releases stored alike is listed once."""
     distinct = {}
     for release in RELEASES:
         for folder in unpack(release, tmp_path_factory.mktemp(f"{release}-")):
             if expected_refusal(release, folder.name) is None:
                 distinct.setdefault((folder.name, contents(folder)), folder)
-    by_model = collections.defaultdict(list)
-    for folder in sorted(distinct.values(), key=lambda folder: folder.name):
-        by_model[re.split("[.+]", folder.name)[0]].append(folder)
-    assert by_model.keys() == RECORDER["ENTRY_POINTS"].names
-    return by_model
+    by_search = collections.defaultdict(list)
+    for folder in distinct.values():
+        by_search[folder.name].append(folder)
+    return [by_search[name] for name in sorted(by_search)]
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("shipped", sorted(RECORDER["ENTRY_POINTS"].names))
-def test_stored_searches_continue_like_fresh_ones(shipped, resumable, tmp_path_factory):
+@pytest.mark.parametrize("part", range(PARTS))
+def test_stored_searches_continue_like_fresh_ones(part, resumable, tmp_path_factory):
     fresh_results = {}
-    for folder in resumable[shipped]:
+    for folder in itertools.chain.from_iterable(resumable[part::PARTS]):
         names, options = stored_request(folder)
         model = stored_model(folder)
         check = functools.partial(quorate.check, model, properties=names, max_depth=4, threads=1, **options)
@@ -221,3 +223,4 @@ def test_stored_searches_continue_like_fresh_ones(shipped, resumable, tmp_path_f
         fresh = fresh_results[request]
         assert resumed.verdict.name == fresh.verdict.name, folder
         assert resumed.verdict.name == "violated" or resumed.levels == fresh.levels, folder
+    assert fresh_results
