@@ -69,11 +69,13 @@ class StalePromise(Model):
         self.highest[p] = None
         self.network.send(self.Prepare(src=p, ballot=self.ballot[p]))
 
-    @receive(Prepare, a=Acceptor)
-    def on_prepare(self, m, a):
+    @receive(Prepare, a=Acceptor, last=Option(Vote))
+    def on_prepare(self, m, a, last):
         require(m.ballot > self.promised[a])
+        # The last vote is an argument, because a `max` that may tie would make the action run in CPython.
+        require(last is None or last in self.votes[a])
+        require(all(last is not None and v.ballot <= last.ballot for v in self.votes[a]))
         self.promised[a] = m.ballot
-        last = max(self.votes[a], key=lambda v: v.ballot, default=None)
         self.network.send(self.Promise(src=a, dst=m.src, ballot=m.ballot, last=last))
 
     @receive(Promise)

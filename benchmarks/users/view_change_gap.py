@@ -79,11 +79,13 @@ class ViewChange(Model):
         self.reports[r].add(m)
         if not self.is_quorum(len(self.reports[r])):
             return
-        winner = max(self.reports[r], key=lambda d: (d.last_normal, len(d.log)))
+        # Distinct logs cannot tie, as distinct reports could, which would make the action run in CPython.
+        newest = max(d.last_normal for d in self.reports[r])
+        winner = max((tuple(d.log) for d in self.reports[r] if d.last_normal == newest), key=lambda x: (len(x), x))
         if self.fixed:
-            self.log[r] = list(winner.log)
+            self.log[r] = list(winner)
         else:  # only the op number arrived: whatever is missing here is declared lost
-            del self.log[r][len(winner.log) :]
+            del self.log[r][len(winner) :]
         self.enter_view(r, m.view)
         self.acked[r] = {q: 0 for q in self.Replica}  # noqa: C420
         self.acked[r][r] = len(self.log[r])
