@@ -1,4 +1,4 @@
-# Every target works on a fresh checkout with Python 3.11 or newer and make. Dependencies are installed into .venv once.
+# Every target works on a fresh checkout with Python 3.15 or newer and make. Dependencies are installed into .venv once.
 
 PYTHON ?= python3
 VENV   ?= .venv
@@ -9,9 +9,7 @@ DEV     := $(VENV)/.installed-dev
 
 # Pinned versions for these targets, including build tools. They do not constrain other installations of Quorate.
 LOCK    := constraints.txt
-# The same pins, but with each direct dependency at the lowest release that pyproject.toml allows.
-LOWEST  := lowest.txt
-COMPILED = $(BIN)/uv pip compile --quiet --universal --python-version 3.11 --all-extras --custom-compile-command 'make lock'
+COMPILED = $(BIN)/uv pip compile --quiet --universal --python-version 3.15 --all-extras --custom-compile-command 'make lock'
 PINNED  := PIP_CONSTRAINT=$(LOCK) PIP_BUILD_CONSTRAINT=$(LOCK)
 PIP     := $(PINNED) $(BIN)/python -m pip --disable-pip-version-check --quiet
 
@@ -28,17 +26,14 @@ PYTEST_CACHE ?= .pytest_cache
 # One worker per available CPU, as tests/conftest.py counts them. An idle worker steals tests from the others.
 PYTEST := $(BIN)/python -m pytest -n auto --dist worksteal -o cache_dir=$(PYTEST_CACHE)
 
-# The tests of `test-both`, and of the targets that call it.
-MARKERS ?= not full
-
 # What `make test` does with the long cases that it finds: report or record.
 LONG_CASES := report
 
-# Pyodide, from npm, and the PyPI packages built for it.
+# Pyodide, from npm, and the latest PyPI packages that are built for it. It has its own Python, 3.14.
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
 
-.PHONY: help demo test test-slow test-both test-full test-random test-newest test-lowest test-browser release-check long-cases coverage lock lint style types docs site playground gallery baselines benchmark wheel clean
+.PHONY: help demo test test-slow test-both test-full test-random test-newest test-browser release-check long-cases coverage lock lint style types docs site playground gallery baselines benchmark wheel clean
 .NOTPARALLEL:
 
 help:
@@ -50,7 +45,6 @@ help:
 	@echo "make test-full   the full tier, which takes hours; SHARD=NAME runs one of: $(SHARDS)"
 	@echo "make test-random the random and differential tests, with many more examples and no time limit"
 	@echo "make test-newest both tiers, with the newest release of every dependency"
-	@echo "make test-lowest the tests that exercise dependencies, with the lowest releases that pyproject.toml allows"
 	@echo "make test-browser test the WebAssembly engine and the playground"
 	@echo "make release-check all stages of CI, Wine and every shard; resumes, and STAGES='wine full-planted' runs a part"
 	@echo "make long-cases  time the first tier, and move its long cases to the second"
@@ -91,7 +85,7 @@ test-slow: $(DEV)
 	@$(PYTEST) -m "slow and not full" $(TESTS)
 
 test-both: $(DEV)
-	@$(PYTEST) -m "$(MARKERS)" $(TESTS)
+	@$(PYTEST) -m "not full" $(TESTS)
 
 # The shards of the full tier. Each should take at most 30 minutes on two cores, and `others` has all remaining tests.
 SHARDS := checker aliasing searches conformance models proofs solvers suites copies edits raft-full raft-full-features raft-full-changes receipts planted released others
@@ -145,25 +139,16 @@ test-browser: $(DEV) playground
 		tests/conformance/test_liveness.py::test_random_graphs_have_the_verdicts_of_the_naive_evaluator
 	@$(PYTEST) -m full $(PLAYGROUND_TESTS)
 
-# Verify the lower bounds in pyproject.toml. These tests use z3, LLVM, NumPy, SciPy and Hypothesis.
-test-lowest:
-	@$(MAKE) test-both VENV=.venv-lowest LOCK=$(LOWEST) \
-		TESTS="$(addprefix tests/checker/,smt codegen search analyses/prove analyses/disk_search extensions/probabilistic) \
-			tests/reports/extensions/probabilistic tests/checker/extensions/conformance/test_validation_and_stateful.py"
-
 test-newest:
 	@rm -rf .venv-newest
 	@$(MAKE) test-both VENV=.venv-newest LOCK=/dev/null
 
-# On Python 3.12 and later, sys.monitoring makes coverage almost free.
 coverage: $(DEV)
-	@COVERAGE_CORE=$$($(BIN)/python -c 'import sys; print("sysmon" if sys.version_info >= (3, 12) else "ctrace")') \
-		$(PYTEST) --cov --cov-report=term --cov-report=html $(TESTS)
+	@$(PYTEST) --cov --cov-report=term --cov-report=html $(TESTS)
 
 lock: $(DEV)
 	@$(PIP) install uv
 	@$(COMPILED) --upgrade --output-file $(LOCK) pyproject.toml
-	@$(COMPILED) --resolution lowest-direct --output-file $(LOWEST) pyproject.toml
 
 lint: style types
 
@@ -217,14 +202,14 @@ wheel: $(DEV)
 	$(PINNED) $(BIN)/python -m build --outdir dist .
 
 clean:
-	rm -rf $(VENV) .venv-newest .venv-lowest build dist quorate-out .pytest_cache .mypy_cache .ruff_cache .hypothesis
+	rm -rf $(VENV) .venv-newest build dist quorate-out .pytest_cache .mypy_cache .ruff_cache .hypothesis
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
 # Keep a virtual environment that has pip, and recreate a missing or incomplete one.
 define make-venv
 	@$(BIN)/python -m pip --version >/dev/null 2>&1 || { \
-		$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { \
-			echo "Quorate needs Python 3.11 or newer. Replace '$(PYTHON)', for example: make PYTHON=python3.12" >&2; exit 1; }; \
+		$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 15))' || { \
+			echo "Quorate needs Python 3.15 or newer. Replace '$(PYTHON)', for example: make PYTHON=python3.15" >&2; exit 1; }; \
 		$(PYTHON) -c 'import venv, ensurepip' 2>/dev/null || { \
 			echo "'$(PYTHON)' lacks its venv module. Install it: sudo apt-get install python3-venv" >&2; exit 1; }; \
 		echo "Creating $(VENV) ..."; \
@@ -252,4 +237,4 @@ $(PYODIDE):
 $(FOR_IT): | $(RUNTIME)
 	@$(BIN)/python -m pip --disable-pip-version-check --quiet install --target $@ --no-deps --only-binary :all: \
 		--python-version 3.14 --platform any --platform pyemscripten_2026_0_wasm32 \
-		z3-solver==5.3.3.0 hypothesis==6.175.0 sortedcontainers==2.4.0 $(LOGGED)
+		z3-solver==5.3.3.0 hypothesis==6.179.0 sortedcontainers==2.4.0 $(LOGGED)

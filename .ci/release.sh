@@ -28,7 +28,7 @@ has_passed() { [[ -s $(record_of "$1") ]]; }
 # Open the record of this source, and deselect the stages that it has.
 start_release() {
     # These variables would make a stage pass on fewer or weaker tests.
-    unset PYTEST_ADDOPTS MARKERS QUORATE_NO_OPTIMIZE QUORATE_UPDATE_GOLDEN
+    unset PYTEST_ADDOPTS QUORATE_NO_OPTIMIZE QUORATE_UPDATE_GOLDEN
     # The shards run the sampled cases.
     export QUORATE_TEST_OFFSET=none
     checked_source=$(source_hash) || { echo "error: the release check needs a git checkout" >&2; exit 2; }

@@ -7,7 +7,7 @@
 PAIRED=(
     protocols lint site types
     slow-checker slow-reports docs slow-conformance slow-models test playground
-    released newest wheel etcd slow-others lowest mac workflows
+    released wheel etcd slow-others mac workflows
 )
 REQUIRED=(demo "${PAIRED[@]}")
 read -ra shards < <(sed -n 's/^SHARDS := //p' Makefile)
@@ -29,9 +29,6 @@ RELEASED_TESTS=(tests/released)
 # Deterministic simulation scans every object of its process, so its tests are faster in their own.
 SIMULATION_TESTS=tests/checker/extensions/conformance
 
-# `newest` and `lowest` also run the long cases that `make test` leaves to the second tier.
-FIRST_TIER="(not slow or demoted) and not full"
-
 # .ci/run calls each prepare_STAGE early, while a core is idle. A stage waits for its own, and repeats a failed one.
 # Only one process can use apt at a time, so every installation that may need apt holds its lock.
 prepare_playground() {
@@ -45,13 +42,6 @@ prepare_test() {
 }
 
 prepare_etcd() { locked apt need_etcd; }
-
-prepare_newest() {
-    need_newest_python
-    locked newest make "$scratch/newest/.installed-dev" PYTHON="$newest" VENV="$scratch/newest"
-}
-
-prepare_lowest() { locked lowest make .venv-lowest/.installed-dev VENV=.venv-lowest LOCK=lowest.txt; }
 
 stage_demo() {
     # The installation is a separate step, so that the saved output has only the report.
@@ -85,10 +75,9 @@ stage_types() {
 
 stage_wheel() {
     need_venv
-    need_newest_python
     # The wheel is built from the source distribution, which verifies that both are complete.
     make wheel >"$scratch/build.log" 2>&1 || { cat "$scratch/build.log"; return 1; }
-    "$newest" -m venv "$scratch/wheel"
+    "$PYTHON" -m venv "$scratch/wheel"
     "$scratch/wheel/bin/pip" --disable-pip-version-check --quiet install --constraint constraints.txt dist/*.whl
     mkdir "$scratch/elsewhere"
     cd "$scratch/elsewhere"
@@ -148,18 +137,6 @@ stage_slow() {
         *) run_second_tier "tests/$1" ;;
     esac
     return "$status"
-}
-
-# The tests that depend on the Python version.
-stage_newest() {
-    prepare_newest
-    make test-both PYTHON="$newest" VENV="$scratch/newest" MARKERS="$FIRST_TIER" \
-        TESTS="$(echo tests/checker/{compiler,host,language,execution,extensions/{conformance,database,logs}})"
-}
-
-stage_lowest() {
-    prepare_lowest
-    make test-lowest MARKERS="$FIRST_TIER"
 }
 
 stage_playground() {

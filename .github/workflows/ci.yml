@@ -23,7 +23,7 @@ jobs:
           - protocols etcd released
           - slow-checker slow-models
           - slow-reports slow-conformance slow-others
-          - newest lowest playground mac
+          - playground mac
     uses: ./.github/workflows/stages.yml
     with:
       stages: ${{ matrix.stages }}
@@ -39,6 +39,6 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.12"
+          python-version-file: .python-version
       - run: python -m pip install --constraint constraints.txt ".[mcp]"
       - run: python tests/platforms/smoke.py

@@ -20,10 +20,10 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - uses: actions/setup-node@v7
         with:
-          node-version: "22"
+          node-version: "26"
       - run: sudo apt-get update -q && sudo apt-get install -q -y --no-install-recommends graphviz
       # The site includes the playground only if the playground is built first.
       - run: make playground site PYTHON=python

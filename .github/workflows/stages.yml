@@ -16,13 +16,13 @@ jobs:
     runs-on: ubuntu-latest
     # The stages install Debian's packages. `--init` reaps the processes that tests kill.
     container:
-      image: python:3.11-bookworm
+      image: python:3.15-bookworm
       options: --init
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: "22"
+          node-version: "26"
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run ${{ inputs.stages }}

@@ -1,4 +1,4 @@
-"""Smoke tests of every engine on the shipped models. `.ci/run` runs them on the newest available Python."""
+"""Smoke tests of every engine on the shipped models. `.ci/run` runs them from a wheel."""
 
 from xml.etree import ElementTree
 

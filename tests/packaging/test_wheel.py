@@ -75,7 +75,7 @@ def test_metadata_has_name_version_python_and_license(wheel):
     metadata = HeaderParser().parsestr(metadata_file(wheel, "METADATA"))
     assert metadata["Name"] == "quorate-checker"
     assert metadata["Version"] == __version__
-    assert metadata["Requires-Python"] == ">=3.11"
+    assert metadata["Requires-Python"] == ">=3.15"
     assert metadata["License-Expression"] == "MIT"
     assert metadata["Description-Content-Type"] == "text/markdown"
     assert "The Quorate authors" in metadata_file(wheel, "licenses/LICENSE")

@@ -120,12 +120,11 @@ def test_paired_stages_have_separate_caches(run_ci):
 def test_a_stage_gets_the_object_code_of_an_earlier_one_but_no_proofs(run_ci):
     folder = "$PYTEST_CACHE/d/quorate/quorate"
     definitions = f"""
-        PAIRED=(first last newest)
+        PAIRED=(first last)
         stage_first() {{ touch {folder}/kernel.object {folder}/lemma.proof; }}
         stage_last() {{ [[ $(ls {folder}) == kernel.object ]]; }}
-        stage_newest() {{ [[ ! -e {folder} ]]; }}
         stage_between() {{ true; }}
-        REQUIRED=(first between last newest)
+        REQUIRED=(first between last)
     """
     ended, _ = run_ci(STAGES + definitions)
     assert ended.returncode == 0, ended.stdout

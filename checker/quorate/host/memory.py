@@ -91,8 +91,8 @@ if sys.platform == "win32":
     _Pages = _ReservedPages
 
 else:
-    # Python defines this flag from 3.13 on. Without it, Linux counts the whole mapping against its overcommit limit.
-    _NO_RESERVE = getattr(mmap, "MAP_NORESERVE", 0x4000) if sys.platform == "linux" else 0
+    # Without this flag, Linux counts the whole mapping against its overcommit limit.
+    _NO_RESERVE = mmap.MAP_NORESERVE if sys.platform == "linux" else 0
 
     class _MappedPages:
         """An anonymous mapping, whose pages the system commits when they are first written."""

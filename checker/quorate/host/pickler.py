@@ -132,8 +132,8 @@ class _ByValuePickler(pickle.Pickler):
         code, names = function.__code__, function.__globals__
         namespace = self._intern_globals(names)
         attributes = {name: getattr(function, name) for name in _FUNCTION_ATTRIBUTES}
-        # Since Python 3.14, annotations are evaluated lazily.
-        annotations = "__annotate__" if getattr(function, "__annotate__", None) else "__annotations__"
+        # Annotations are evaluated lazily, and pickling must not evaluate them.
+        annotations = "__annotate__" if function.__annotate__ else "__annotations__"
         attributes |= {annotations: getattr(function, annotations), "__dict__": dict(vars(function))}
         used = {}
         if code.co_filename not in self.sources:
@@ -219,7 +219,7 @@ def _names_used(code: types.CodeType, lines: list[str]) -> set[str]:
 def _reduce_class(cls: type) -> Reduction:
     def is_auto_created(name: str, value: Any) -> bool:
         is_slot = type(value) in (types.MemberDescriptorType, types.GetSetDescriptorType)
-        # Since Python 3.15, the descriptors of `__dict__` and `__weakref__` belong to `object`.
+        # The descriptors of `__dict__` and `__weakref__` belong to `object`.
         return name == "_abc_impl" or (is_slot and value.__objclass__ in (cls, object))
 
     attributes = {name: value for name, value in vars(cls).items() if not is_auto_created(name, value)}

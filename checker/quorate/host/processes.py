@@ -122,7 +122,7 @@ def _allow_children(process: Any) -> Iterator[None]:
 def ignore_fork_warning() -> Iterator[None]:
     """Ignore Python's warning about forking with threads, which any process that has imported NumPy can get.
 
-    If warnings are errors, as in many test suites, Python 3.15 raises it in the parent after the child has started.
+    If warnings are errors, as in many test suites, Python raises it in the parent after the child has started.
     """
     with warnings.catch_warnings():
         warnings.filterwarnings("ignore", r"This process .* is multi-threaded", DeprecationWarning)

@@ -1,7 +1,6 @@
 """Idioms that Python programmers try first either work or produce one diagnostic with a location and a hint."""
 
 import re
-import sys
 
 import pytest
 from lint_file import refusals
@@ -97,9 +96,6 @@ def test_bare_decorator_and_annotated_variable_are_accepted(tmp_path):
     assert quorate.check(find_model(str(path))(), audit=True).states.distinct == 4
 
 
-# The span that Python reports for an error in a comprehension depends on the version.
-ELEMENTS = "{w: not w for w in Worker}" if sys.version_info < (3, 13) else "Worker"
-
 DECLARATIONS = {
     "x = Var(Worker | Job, init=None)": ("Q003", "Worker | Job", "T | None"),
     "x = Int(0, 3, 0)": ("Q015", "Int(0, 3, 0)", "Int(lo, hi, init="),
@@ -112,7 +108,7 @@ DECLARATIONS = {
     "x = Var(int, init=0)": ("Q004", "Var(int, init=0)", "Int(0, 4)"),
     "x = Job(init=Job.WAITING)": ("Q003", "Job(init=Job.WAITING)", "Var(E, init="),
     "x = Map[Worker, bool]": ("Q003", "Map[Worker, bool]", "Map(K, V"),
-    "x = Map(Worker, bool, init={w: not w for w in Worker})": ("Q003", ELEMENTS, "init=False"),
+    "x = Map(Worker, bool, init={w: not w for w in Worker})": ("Q003", "Worker", "init=False"),
     "x = Map(Worker, bool, init={})": ("Q006", "{}", "init=False"),
     "x = Node(['a', 'b'])": ("Q015", "Node(['a', 'b'])", "Node(3)"),
     "x = Mapp(Worker, bool, init=False)": ("Q002", "Mapp", "did you mean Map?"),

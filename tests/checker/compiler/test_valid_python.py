@@ -3,7 +3,6 @@
 Each example asserts the result that the language reference of Python prescribes.
 """
 
-import sys
 import textwrap
 
 import pytest
@@ -408,7 +407,6 @@ def test_valid_python_runs_with_pythons_result(model, topic):
     assert_runs_in_cpython(model, VALID[topic])
 
 
-@pytest.mark.skipif(sys.version_info < (3, 12), reason="needs the syntax of Python 3.12")
 def test_type_parameters_and_aliases_run(model, monkeypatch):
     helper = "def latest[T](a: T, b: T) -> T:\n    while a < b and T:\n        a = b\n    return a\n\nclass M("
     monkeypatch.setitem(globals(), "MODEL", MODEL.replace("class M(", helper))

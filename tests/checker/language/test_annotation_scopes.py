@@ -1,6 +1,5 @@
 """Names in postponed annotations. The model's class body once hid every other scope, so a field got a wrong type."""
 
-import sys
 import textwrap
 
 import pytest
@@ -79,8 +78,8 @@ LEXICAL = {
 @pytest.mark.parametrize("future", [FUTURE, ""], ids=["postponed", "evaluated by Python"])
 @pytest.mark.parametrize("case", LEXICAL)
 def test_a_name_means_what_it_means_without_the_future_import(largest_size, case, future):
-    # From 3.14 on, Python evaluates an annotation after the class body has run.
-    sees_later_name = case == "later in own body" and not future and sys.version_info >= (3, 14)
+    # Python evaluates an annotation after the class body has run.
+    sees_later_name = case == "later in own body" and not future
     assert largest_size(LEXICAL[case], future) == (2 if sees_later_name else 3)
 
 

@@ -1,13 +1,10 @@
 """The `lazy` imports of Python 3.15 run while a model loads, and never in a step."""
 
-import sys
 
 import pytest
 
 from quorate import LoadError, check
 from quorate.language.loading.finder import find_model
-
-pytestmark = pytest.mark.skipif(sys.version_info < (3, 15), reason="needs the keyword lazy")
 
 MODEL = """\
 from quorate import Int, Model, action, invariant, require

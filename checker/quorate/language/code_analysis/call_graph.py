@@ -249,7 +249,7 @@ def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
                 is_used = name in names or (name.startswith("__") and not isinstance(value, ModuleType))
                 (pending if is_used else unused[name]).append(item)
             pending += [*member_functions(value), *_contained_values(value)]
-        # From Python 3.14 on, a class keeps its annotations in a function, which no step runs.
+        # A class keeps its annotations in a function, which no step runs.
         elif not is_library_function(value) and value.__name__ != "__annotate__":
             functions.append(value)
             used = referenced_names(value.__code__)

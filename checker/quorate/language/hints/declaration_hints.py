@@ -186,7 +186,7 @@ def hint_for_name_error(error: NameError) -> str | None:
     if name == "self":
         return "remove self. in the class body, as in @action(w=Worker)"
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
-    # The class body is not always the direct caller: since Python 3.14, `annotationlib` evaluates annotations.
+    # The class body is not always the direct caller, because `annotationlib` evaluates annotations.
     if any(name in frame.f_locals and "__qualname__" in frame.f_locals for frame in frames[:-1]):
         is_annotation = re.match(rf"\s*\w+\s*:[^=]*\b{name}\b", _failing_line(error))
         edit = "add from __future__ import annotations" if is_annotation else f"define {name}"

@@ -1,4 +1,4 @@
-"""The resolution of the `lazy` imports of Python 3.15.
+"""The resolution of `lazy` imports.
 
 A lazy import would run at its first use, in a step. By then the model's folder has left the import path, and the
 imported file would be missing from the sources that identify the model.
@@ -13,6 +13,7 @@ from collections.abc import Collection
 from quorate.language.source.parse_cache import SOURCES_KEY
 
 LAZY_IMPORT: type | None = getattr(types, "LazyImportType", None)
+"""None in the playground, whose Python has no lazy imports."""
 
 
 def resolve_lazy_imports(files: Collection[str]) -> None:

@@ -116,7 +116,7 @@ class ObjectGraph:
         if kind is frozenset:
             return f"set{self._refer(tuple(sorted(value, key=repr)))}"
         if kind is slice:
-            # Since Python 3.14, a slice such as `[1:]` is among the constants of a function.
+            # A slice such as `[1:]` is among the constants of a function.
             return f"slice{self._refer((value.start, value.stop, value.step))}"
         if kind is Span:
             self.spans.append(value)

@@ -38,7 +38,7 @@ def instrument(function: FunctionType, tree: ast.FunctionDef, transformers: Sequ
     # Under its own name, a recursive function would take itself from the wrapper's closure.
     tree.name = "instrumented"
     # Type parameters would put it in a further scope. If its body reads one, that is a free variable of the wrapper.
-    vars(tree)["type_params"] = []
+    tree.type_params = []
     [wrapper] = ast.parse(f"def wrapper({', '.join(written.co_freevars)}): pass").body
     assert isinstance(wrapper, ast.FunctionDef)
     wrapper.body = [tree]

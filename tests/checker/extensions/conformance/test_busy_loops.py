@@ -3,7 +3,6 @@
 import asyncio
 import io
 import signal
-import sys
 import time
 from contextlib import suppress
 from threading import Event, Thread, Timer, get_ident
@@ -13,7 +12,7 @@ import pytest
 from quorate import NeverEnds, schedules
 from quorate.extensions.conformance.simulation import watchdog
 from quorate.extensions.conformance.simulation.threads import busy_loops
-from quorate.extensions.conformance.simulation.threads.preemption import PreemptionInjector, UntracedBlock
+from quorate.extensions.conformance.simulation.threads.preemption import PreemptionInjector
 
 pytestmark = pytest.mark.slow
 needs_signals = pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="needs POSIX signals")
@@ -158,19 +157,6 @@ def test_computation_without_threads_takes_no_virtual_time(monkeypatch):
         start = time.monotonic()
         compute()
         assert time.monotonic() == start
-
-    schedules(runs=1)(test)()
-
-
-def test_untraced_block_suspends_and_restores_the_tracer():
-    outer = sys.gettrace()
-
-    def test():
-        Thread().start()
-        tracer = sys.gettrace()
-        with UntracedBlock():
-            assert sys.gettrace() is None or outer is not None
-        assert sys.gettrace() is tracer
 
     schedules(runs=1)(test)()
 

@@ -196,12 +196,11 @@ def test_existing_trace_function_keeps_receiving_lines():
 
 
 def test_warning_if_threads_cannot_be_preempted(request):
-    if hasattr(sys, "monitoring"):
-        for tool in (3, 4):
-            sys.monitoring.use_tool_id(tool, "another tool")
-            request.addfinalizer(partial(sys.monitoring.free_tool_id, tool))
+    for tool in (3, 4):
+        sys.monitoring.use_tool_id(tool, "another tool")
+        request.addfinalizer(partial(sys.monitoring.free_tool_id, tool))
     with pytest.warns(RuntimeWarning, match="could not preempt"):
-        schedules(runs=2)(lambda: together(lambda: sys.settrace(None)))()
+        schedules(runs=2)(lambda: together(lambda: None))()
 
 
 def test_schedules_of_earlier_releases(monkeypatch):

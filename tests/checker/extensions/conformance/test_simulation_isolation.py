@@ -111,8 +111,7 @@ def test_ctrl_c_while_another_thread_runs_ends_all_threads(outer_loop, is_swallo
         signal.signal(signal.SIGINT, previous)
 
 
-@pytest.mark.skipif(sys.version_info >= (3, 14), reason="policies are deprecated")
-@pytest.mark.filterwarnings("ignore:There is no current event loop")
+@pytest.mark.filterwarnings("ignore:'asyncio.*[Pp]olicy' is deprecated")
 def test_run_has_its_own_policy_and_current_loop(outer_loop):
     def body():
         asyncio.get_event_loop().run_until_complete(asyncio.sleep(1000))

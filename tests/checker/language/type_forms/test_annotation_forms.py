@@ -1,6 +1,5 @@
 """Quotes, `Final`, `NewType` and aliases do not change the type of a field. Release 1.3.0 refused these spellings."""
 
-import sys
 
 import pytest
 
@@ -59,29 +58,27 @@ WITH_ALIASES = {
     "set[Epoch]": "set[Term]",
     "Log": LOG,
 }
-needs_aliases = pytest.mark.skipif(sys.version_info < (3, 12), reason="needs the `type` statement")
 
 
 @pytest.fixture(params=["", "from __future__ import annotations"], ids=["evaluated", "postponed"])
 def peer_type(request, tmp_path):
     def load(spelled, plain):
-        aliases = ALIASES if sys.version_info >= (3, 12) else ""
         (tmp_path / "m.py").write_text(
-            MODEL.format(future=request.param, aliases=aliases, spelled=spelled, plain=plain)
+            MODEL.format(future=request.param, aliases=ALIASES, spelled=spelled, plain=plain)
         )
         return find_model(str(tmp_path / "m.py"))()._meta.variables["peer"].of
 
     return load
 
 
-@pytest.mark.parametrize("spelled", [*SPELLINGS, *(pytest.param(text, marks=needs_aliases) for text in WITH_ALIASES)])
+@pytest.mark.parametrize("spelled", [*SPELLINGS, *WITH_ALIASES])
 def test_a_spelling_has_the_type_of_the_plain_annotation(peer_type, spelled):
     kind = peer_type(spelled, (SPELLINGS | WITH_ALIASES)[spelled])
     assert kind.fields["spelled"] == kind.fields["plain"]
     assert immutable_fields(kind.python_class) in (set(), {"spelled", "plain"})
 
 
-@pytest.mark.parametrize("spelled", ['Optional["Peer"]', pytest.param("Tree", marks=needs_aliases)])
+@pytest.mark.parametrize("spelled", ['Optional["Peer"]', "Tree"])
 def test_a_type_that_contains_itself_is_an_error(peer_type, spelled):
     with pytest.raises(LoadError, match="contains itself"):
         peer_type(spelled, "bool")

@@ -22,7 +22,7 @@ MAX_CTI_ROWS = 24
 MAX_LITERALS = 5
 AtomMask: TypeAlias = int
 """A set of usable atoms as a bit mask. The lowest bit is the most readable atom."""
-_POPCOUNTS = np.array([number.bit_count() for number in range(256)], dtype=np.uint8)
+
 
 
 class ClauseFinder:
@@ -78,7 +78,7 @@ class ClauseFinder:
         self.budget.spend(self._word_columns.size + 20_000, WORD_RATE)
         distance = np.zeros(self._word_columns.shape[1], dtype=np.uint16)
         for column, word, wanted in zip(self._word_columns, cti, allowed, strict=True):
-            distance += _popcount((column ^ word) & wanted)
+            distance += np.bitwise_count((column ^ word) & wanted)
         if not distance.min() or self.agreeing_row(_to_mask(allowed), _to_mask(cti)) is not None:
             return None
         # Use a stable order so that the selected rows do not depend on the NumPy implementation.
@@ -238,13 +238,6 @@ def _column_bitsets(rows: TruthArray) -> list[int]:
 
 def _to_mask(words: NDArray[np.uint64]) -> AtomMask:
     return int.from_bytes(words.tobytes(), "little")
-
-
-def _popcount(words: NDArray[np.uint64]) -> TruthArray:
-    # `bitwise_count` requires NumPy 2.
-    popcount = getattr(np, "bitwise_count", lambda _: _POPCOUNTS[words.view(np.uint8)].reshape(-1, 8).sum(1, np.uint8))
-    counts: TruthArray = popcount(words)
-    return counts
 
 
 def _unique_indices(rows: NDArray[np.uint64]) -> NDArray[np.int64]:

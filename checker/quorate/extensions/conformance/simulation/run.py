@@ -26,13 +26,9 @@ SHUTDOWN_TIMEOUT = 60.0
 """The time that canceled tasks get to finish after a run, in virtual seconds."""
 MAX_SHUTDOWN_ATTEMPTS = 100
 """The limit on restarts of the loop when leftover callbacks stop it during shutdown."""
-DEFAULT_POLICY: Any = (
-    vars(asyncio).get("DefaultEventLoopPolicy")
-    or vars(sys.modules["asyncio.windows_events" if os.name == "nt" else "asyncio.unix_events"])[
-        "_DefaultEventLoopPolicy"
-    ]
-)
-"""The class of asyncio's default policy, whose public name is deprecated since Python 3.14."""
+PLATFORM_EVENTS = sys.modules["asyncio.windows_events" if os.name == "nt" else "asyncio.unix_events"]
+DEFAULT_POLICY: Any = vars(PLATFORM_EVENTS)["_DefaultEventLoopPolicy"]
+"""The class of asyncio's default policy, whose public name is deprecated."""
 THREAD_ERROR_NOTE = "A thread died with this exception. Python would only print it and continue."
 
 
@@ -116,7 +112,7 @@ def _suspend_outer_loop() -> Iterator[None]:
     tasks: Any = asyncio.tasks
     outer_task = None if outer_loop is None else asyncio.current_task(outer_loop)
     if outer_task is not None:
-        # Since Python 3.14, the current task is per thread instead of per loop.
+        # The current task is per thread, not per loop.
         tasks._leave_task(outer_loop, outer_task)
     asyncio._set_running_loop(None)
     try:

@@ -46,8 +46,7 @@ from quorate.extensions.conformance.simulation.pytest_context import REPLAY_VAR,
 from quorate.extensions.conformance.simulation.run import run
 from quorate.extensions.conformance.simulation.run_statistics import RunStatistics
 from quorate.extensions.conformance.simulation.switch_points import is_in_packages
-from quorate.extensions.conformance.simulation.threads.preemption import UntracedBlock
-from quorate.extensions.conformance.simulation.threads.scheduler import TIME_LIMIT, NeverEnds
+from quorate.extensions.conformance.simulation.threads.scheduler import NO_PREEMPTION, TIME_LIMIT, NeverEnds
 from quorate.host import shell
 from quorate.language.model import as_model_instance
 
@@ -218,7 +217,7 @@ class ScheduleSearch:
         if self.adapter is None or monitor is None:
             yield lambda: None
             return
-        with attach_monitor(self.adapter(), monitor, UntracedBlock()) as listener:
+        with attach_monitor(self.adapter(), monitor, NO_PREEMPTION) as listener:
             listener.on_action = None if self.statistics is None else self.statistics.record_step
             yield listener.raise_if_failed
 

@@ -28,8 +28,8 @@ TEST_TOOLS = re.compile(
 """The packages that, like the standard library, are preempted only if a test names them."""
 STDLIB_CONTAINERS = ("collections", "copy", "functools", "weakref", "_weakrefset")
 """The standard library modules that are preempted by default, because their methods look atomic and are not."""
-CALLS = ("CALL", "CALL_KW", "CALL_FUNCTION_EX", "BEFORE_WITH")
-RETURNS = ("RETURN_VALUE", "RETURN_CONST")
+CALLS = ("CALL", "CALL_KW", "CALL_FUNCTION_EX")
+RETURNS = ("RETURN_VALUE",)
 RESUME_KIND_MASK, RESUME_AFTER_YIELD = 3, 1
 """The argument of RESUME. Resuming after `await` or `yield from` has a higher value and keeps the GIL."""
 

@@ -56,7 +56,6 @@ class ErrorCollectingLoop(asyncio.BaseEventLoop):
         # `_log_traceback` is cleared once a task's exception has been retrieved.
         unretrieved = sorted((task for task in self.started_tasks if task.done() and task._log_traceback), key=hash)
         for task in unretrieved:
-            # Some Python versions, such as 3.11.2, never retrieve a connection handler's exception.
             if (error := task.exception()) and not _is_expected(error, task in self.handler_tasks):
                 self.record_error(error)
         others = [error for error in self.unhandled if error is not failure]

@@ -105,7 +105,7 @@ class NetworkLoop(SocketLoop):
     def _start_serving(
         self, factory: Any, sock: Any, tls: Any, server: Server, *_: Any, context: Context | None = None
     ) -> None:
-        """Register a listener. Called by `asyncio.Server`, which passes its context since Python 3.15."""
+        """Register a listener. Called by `asyncio.Server`, which passes its context."""
         listener = PortListener(self, factory, copy_context() if context is None else context, server, tls)
         self.kernel.tcp.listeners[sock.getsockname()] = listener
         backlog = None if isinstance(sock, FakeSocket) else self._tcp_socket(sock).backlog

@@ -112,7 +112,7 @@ class SocketLoop(DelayInjectingLoop):
     def remove_writer(self, fd: Any) -> bool:
         return self._unwatch(fd, WRITABLE)
 
-    # asyncio's transports call the private forms. Since Python 3.15, they pass the context of the callback.
+    # asyncio's transports call the private forms, and pass the context of the callback.
 
     def _add_reader(self, fd: Any, callback: Callable[..., Any], *args: Any, context: Context | None = None) -> None:
         self._watch(fd, READABLE, functools.partial(callback, *args), context)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import errno
 import functools
-import sys
 from asyncio import trsock
 from asyncio.base_events import Server
 from collections import deque
@@ -103,19 +102,13 @@ class MemoryTransport(asyncio.Transport):
             return
         self.set_protocol(protocol)
         if self._server is not None:
-            attach: Any = self._server._attach  # type: ignore[attr-defined]
-            attach(*self._attach_args)
+            self._server._attach(self)  # type: ignore[attr-defined]
         self._loop.is_accepting = self._server is not None
         try:
             protocol.connection_made(self)
         finally:
             self._loop.is_accepting = False
         self._drain_receive_queue()
-
-    @property
-    def _attach_args(self) -> tuple[MemoryTransport, ...]:
-        """The arguments for `Server._attach` and `Server._detach`, which take the transport since Python 3.13."""
-        return (self,) if sys.version_info >= (3, 13) else ()
 
     def _poll_events(self) -> int:
         return POLLOUT | (POLLIN if self._eof_received or self._is_closed or self._receive_queue else 0)
@@ -320,8 +313,7 @@ class MemoryTransport(asyncio.Transport):
                 self._protocol.connection_lost(error)
         finally:
             if self._server is not None and self._protocol is not None:
-                detach: Any = self._server._detach  # type: ignore[attr-defined]
-                detach(*self._attach_args)
+                self._server._detach(self)  # type: ignore[attr-defined]
 
     def is_closing(self) -> bool:
         return self._is_closed

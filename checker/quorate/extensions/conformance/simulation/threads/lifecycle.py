@@ -6,7 +6,7 @@ import _queue
 import _thread
 import logging
 import threading
-from _thread import start_new_thread
+from _thread import start_joinable_thread, start_new_thread
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, nullcontext, suppress
 from contextvars import Context
@@ -31,10 +31,6 @@ from quorate.extensions.conformance.simulation.threads.scheduler import (
 )
 
 NO_KWARGS: Mapping[str, Any] = {}
-REAL_START_JOINABLE = getattr(_thread, "start_joinable_thread", None)
-"""Available since Python 3.13, which joins threads through a handle."""
-REAL_SET_SENTINEL = getattr(_thread, "_set_sentinel", None)
-"""Available before Python 3.13, when threads were joined through a lock."""
 
 
 @contextmanager
@@ -102,7 +98,7 @@ def _suppress_logging() -> Iterator[None]:
 
 @contextmanager
 def _traced(scheduler: ThreadScheduler) -> Iterator[None]:
-    """Trace a new thread. For a `Thread`, enter this block after `threading.settrace` has taken effect."""
+    """Trace a new thread."""
     tracer = scheduler.tracer
     assert tracer is not None
     tracer.trace_this_thread()
@@ -148,7 +144,7 @@ def _start_simulated_thread(
         original_run = thread.run
 
         def delayed_run() -> None:
-            # Python 3.14 runs this method in a separate context.
+            # Python runs this method in a separate context.
             CURRENT_INCARNATION.set(incarnation)
             CONTEXT_LISTENER.set(listener)
             try:
@@ -211,26 +207,14 @@ class SimThreadHandle:
 def _start_joinable_thread(function: Callable[..., Any], handle: Any = None, daemon: bool = True) -> Any:
     scheduler = current_scheduler()
     if scheduler is None:
-        assert REAL_START_JOINABLE is not None
-        return REAL_START_JOINABLE(function, handle, daemon)
+        return start_joinable_thread(function, handle, daemon)
     simulated = _start_simulated_thread(scheduler, function, (), NO_KWARGS)
     new_handle = SimThreadHandle(simulated.ident)
     simulated.release_joiners = new_handle._set_done
     attributes = vars(getattr(function, "__self__", scheduler))
-    # The Thread object already stores a real handle, under a version-dependent attribute name.
+    # The Thread object already stores a real handle, in a private attribute.
     attributes |= {name: new_handle for name, value in attributes.items() if handle is not None and value is handle}
     return new_handle
-
-
-def _set_sentinel() -> Any:
-    """Return a lock that is released when the calling thread exits."""
-    thread = None if ThreadScheduler.current is None else ThreadScheduler.current.caller()
-    if thread is None:
-        assert REAL_SET_SENTINEL is not None
-        return REAL_SET_SENTINEL()
-    lock = Lock()
-    thread.release_joiners = lambda: lock.release() if lock.locked() else None
-    return lock
 
 
 def _allocate_lock() -> Lock:
@@ -242,9 +226,7 @@ THREAD_PATCHES: dict[Any, Any] = {
     _thread.LockType: Lock,
     _thread.RLock: RLock,
     start_new_thread: _start_new_thread,
-    REAL_START_JOINABLE: _start_joinable_thread,
-    REAL_SET_SENTINEL: _set_sentinel,
+    start_joinable_thread: _start_joinable_thread,
     _queue.SimpleQueue: SimpleQueue,
 }
 """Replacements for the C functions and types that start or block threads."""
-del THREAD_PATCHES[None]

@@ -7,17 +7,15 @@ the other points.
 
 from __future__ import annotations
 
-import sys
 import weakref
 from _thread import get_ident
 from types import CodeType, FrameType
-from typing import Any
 
 from quorate.extensions.conformance.simulation.preemption_pool import MAX_PREEMPTION_DELAY
 from quorate.extensions.conformance.simulation.switch_points import CodePoints, SwitchPoint
 from quorate.extensions.conformance.simulation.threads.busy_loops import LoopTimer
-from quorate.extensions.conformance.simulation.threads.scheduler import NoPreemption, SimThread, ThreadScheduler
-from quorate.extensions.conformance.simulation.threads.tracing import Tracer, is_displaced, stack, suspend_tracing
+from quorate.extensions.conformance.simulation.threads.scheduler import SimThread, ThreadScheduler
+from quorate.extensions.conformance.simulation.threads.tracing import Tracer, stack
 
 ATOMIC_FUNCTIONS = ("__del__", "_find_and_load")
 """Finalizers and imports. They depend on earlier runs, so nothing that they call counts as a switch point."""
@@ -26,22 +24,6 @@ WEAKREF_FINALIZER = weakref.finalize.__call__.__code__
 
 def is_atomic(code: CodeType) -> bool:
     return code.co_name in ATOMIC_FUNCTIONS or code is WEAKREF_FINALIZER
-
-
-class UntracedBlock(NoPreemption):
-    """An atomic block that also avoids the cost of tracing, for long computations such as the check of a step."""
-
-    def __init__(self) -> None:
-        self._suspended: list[Any] = []
-
-    def __enter__(self) -> None:
-        super().__enter__()
-        self._suspended.append(suspend_tracing())
-
-    def __exit__(self, *_: object) -> None:
-        if (function := self._suspended.pop()) is not None:
-            sys.settrace(function)
-        super().__exit__()
 
 
 class _ThreadProgress:
@@ -74,14 +56,12 @@ class PreemptionInjector:
         self._tracer.trace_this_thread()
 
     def leave_this_thread(self) -> None:
-        """Stop counting for the calling thread, and record if its tracer was removed."""
+        """Stop counting for the calling thread."""
         progress = self._progress.pop(get_ident(), None)
         if progress is None:
             return
         if progress.loops.has_spun and not self._scheduler.started_count:
             self._pool.has_busy_wait = True
-        if is_displaced() and not progress.thread.exit_requests and self._scheduler.hang_error is None:
-            self.on_obstacle("a debugger or the code under test called sys.settrace")
 
     def stop(self) -> None:
         self.leave_this_thread()
@@ -124,17 +104,12 @@ class PreemptionInjector:
             progress.may_be_atomic = any(is_atomic(caller.f_code) for caller in stack(frame))
             if progress.may_be_atomic:
                 return
-        switches = scheduler.switches
-        try:
-            if scheduler.started_count and not scheduler.is_ending:
-                self._count_and_preempt(frame, point, progress)
-            if point.loop is not None and not progress.loops.on_iteration(frame, point):
-                # Compute at full speed until the watchdog looks again or a thread starts.
-                self.stop()
-                scheduler.tracer = None
-        finally:
-            if switches != scheduler.switches:
-                _refresh_locals(frame, point)
+        if scheduler.started_count and not scheduler.is_ending:
+            self._count_and_preempt(frame, point, progress)
+        if point.loop is not None and not progress.loops.on_iteration(frame, point):
+            # Compute at full speed until the watchdog looks again or a thread starts.
+            self.stop()
+            scheduler.tracer = None
 
     def _count_and_preempt(self, frame: FrameType, point: SwitchPoint, progress: _ThreadProgress) -> None:
         scheduler, pool, number = self._scheduler, self._pool, progress.thread.number
@@ -151,13 +126,3 @@ class PreemptionInjector:
         if seconds:
             pool.preempted_modules.add(point.module)
             scheduler.sleep(seconds)
-
-
-def _refresh_locals(frame: FrameType, point: SwitchPoint) -> None:
-    """Update the snapshot in `f_locals`, if there may be one, after other threads have run.
-
-    Python 3.11 writes that snapshot back when a trace function returns, which would undo their assignments to closure
-    variables.
-    """
-    if sys.version_info < (3, 12) and (point.loop == "while" or {"locals", "vars"} & set(frame.f_code.co_names)):
-        _ = frame.f_locals
