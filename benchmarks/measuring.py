@@ -12,11 +12,10 @@ import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.data.errors import Exit
 
-T = TypeVar("T")
 HERE = Path(__file__).parent
 QUORATE = Path(sys.executable).parent / "quorate"
 RAFT_SAFETY = ("election_safety", "log_matching", "leader_completeness", "state_machine_safety")
@@ -122,7 +121,7 @@ def processor_seconds(*arguments: str | Path, timeout: float | None = None) -> t
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime, output
 
 
-def again(measure: Callable[[], T]) -> T:
+def again[T](measure: Callable[[], T]) -> T:
     """Measure twice and return the second result. The first run warms up memory, which a virtual machine can take up to
     a second to obtain from its host."""
     measure()

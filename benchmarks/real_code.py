@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import random
 import time
-from typing import Any, TypeAlias
+from typing import Any
 
 from rich.console import Console
 from rich.table import Table
@@ -23,7 +23,7 @@ from quorate_models.lock_server import LockServer
 from quorate_models.raft_tla import RaftTla
 from quorate_models.two_phase_commit import TwoPhaseCommit
 
-Said: TypeAlias = tuple[str, dict[str, Any]]
+Said = tuple[str, dict[str, Any]]
 """An action, and its arguments."""
 
 STEPS = 5_000

@@ -10,22 +10,22 @@ Each function takes variables of a model, or methods that return such values, an
 
 from __future__ import annotations
 
-from typing import Annotated, Any, TypeAlias
+from typing import Annotated, Any
 
 from quorate.language.collections import Map, Seq, Set
 from quorate.language.declarations import Bool, Int, Option
 from quorate.language.property_templates import Takes, property_template, step_property_template
 
 # Argument types of the templates. With `each`, a template over one value applies to every value of a Map.
-Number: TypeAlias = Annotated[Any, Takes("an Int, or a Map to Int", (Int,), each=True)]
-Choice: TypeAlias = Annotated[Any, Takes("an Option, or a Map to Option", (Option,), each=True)]
-Elements: TypeAlias = Annotated[Any, Takes("a Set, or a Map to Set", (Set,), each=True)]
-Log: TypeAlias = Annotated[Any, Takes("a Seq, or a Map to Seq", (Seq,), each=True)]
-Members: TypeAlias = Annotated[Any, Takes("a Set, or a Map to Bool", (Set, (Map, Bool)), members=True)]
-Copies: TypeAlias = Annotated[Any, Takes("a Map", (Map,))]
-Numbers: TypeAlias = Annotated[Any, Takes("a Map to Int", ((Map, Int),))]
-Choices: TypeAlias = Annotated[Any, Takes("a Map to Option", ((Map, Option),))]
-Logs: TypeAlias = Annotated[Any, Takes("a Map to Seq", ((Map, Seq),))]
+Number = Annotated[Any, Takes("an Int, or a Map to Int", (Int,), each=True)]
+Choice = Annotated[Any, Takes("an Option, or a Map to Option", (Option,), each=True)]
+Elements = Annotated[Any, Takes("a Set, or a Map to Set", (Set,), each=True)]
+Log = Annotated[Any, Takes("a Seq, or a Map to Seq", (Seq,), each=True)]
+Members = Annotated[Any, Takes("a Set, or a Map to Bool", (Set, (Map, Bool)), members=True)]
+Copies = Annotated[Any, Takes("a Map", (Map,))]
+Numbers = Annotated[Any, Takes("a Map to Int", ((Map, Int),))]
+Choices = Annotated[Any, Takes("a Map to Option", ((Map, Option),))]
+Logs = Annotated[Any, Takes("a Map to Seq", ((Map, Seq),))]
 
 
 # -- locks

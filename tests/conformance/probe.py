@@ -185,7 +185,7 @@ def evaluated(predicate, *states):
     """Evaluate a property in native Python. Return True, False or the kind of its runtime error."""
     try:
         return bool(predicate(*states))
-    except (StepDisabled, StepPruned):
+    except StepDisabled, StepPruned:
         raise
     except Exception as error:  # noqa: BLE001 - any exception from the model is a result to compare
         kind = classify_exception(error)

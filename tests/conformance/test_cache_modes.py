@@ -56,7 +56,7 @@ def look(text, in_each_mode, probe, folder):
     note(text)
     try:
         compare(probe.load(text, folder)(), in_each_mode)
-    except (LoadError, ParameterError):
+    except LoadError, ParameterError:
         # Rarely, a random helper has no inferable return type, or a random loop has no bound.
         return
 

@@ -69,7 +69,7 @@ def test_arithmetic_matches_python_on_boundary_values(name, probe, programs, fol
             continue  # Python would run out of memory
         try:
             exact = row.python(*operands)
-        except (ZeroDivisionError, ValueError):
+        except ZeroDivisionError, ValueError:
             exact = 0
         results = {exact, 0} if result.startswith("Int") else {False, True}
         for expected in results:
@@ -108,7 +108,7 @@ def test_arithmetic_in_narrow_ranges(name, probe, programs, folder):
 def _value(row, operands):
     try:
         return int(row.python(*operands))
-    except (ZeroDivisionError, ValueError):
+    except ZeroDivisionError, ValueError:
         return 0
 
 

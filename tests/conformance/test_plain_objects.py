@@ -179,7 +179,7 @@ def run_in_python(oracle, step, state):
     vars(instance).update(as_plain_objects(state))
     try:
         getattr(instance, step.action)(**step.arguments)
-    except (IndexError, AttributeError):
+    except IndexError, AttributeError:
         return None
     return vars(instance)
 

@@ -75,7 +75,7 @@ def lively(choose, naive, probe, programs, folder):
         text = programs.Writer(choose).model()
         try:
             pairs.append((text, naive.explore(text, most=60)))
-        except (TypeError, naive.naive_values.UntypedError):
+        except TypeError, naive.naive_values.UntypedError:
             # The model is ill-typed, as when it adds a list to a tuple, so the compiler must also reject it.
             with pytest.raises(LoadError):
                 compile_model(probe.load(text, folder)())

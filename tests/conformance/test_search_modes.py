@@ -123,7 +123,7 @@ def look(text, compare, probe, folder, *, keep_going):
     note(text)
     try:
         compare(probe.load(text, folder)(), keep_going=keep_going, most=2_000)
-    except (LoadError, ParameterError):
+    except LoadError, ParameterError:
         # Rarely, a random helper has no inferable return type, or a random loop has no bound.
         return
 

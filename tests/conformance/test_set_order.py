@@ -76,7 +76,7 @@ def python_outcomes(body):
         vars(state).update(Job=Job, K=range(10))
         try:
             exec(body, {"self": state, "itertools": itertools, "Counter": Counter})
-        except (IndexError, TypeError):
+        except IndexError, TypeError:
             outcomes.add(FAILS)
         else:
             outcomes.add(state.x)

@@ -88,7 +88,7 @@ def _places(text: str, *, gentle: bool) -> list[tuple[int, int]]:
             begin, end = (starts[row - 1] + column for row, column in (token.start, token.end))
             if token.type in wanted and begin >= first and not (gentle and keyword.iskeyword(token.string)):
                 found.append((begin, end))
-    except (tokenize.TokenError, SyntaxError):
+    except tokenize.TokenError, SyntaxError:
         pass
     return found
 

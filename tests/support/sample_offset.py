@@ -37,7 +37,7 @@ def _commit_hash(root: Path) -> int | None:
     command = ["git", f"--git-dir={root / '.git'}", "rev-parse", "--verify", "HEAD"]
     try:
         return int(subprocess.run(command, capture_output=True, text=True, check=True).stdout, 16)
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return None
 
 

@@ -10,7 +10,6 @@ a partial operation that may fail, or of a `require`, `within` or `assert`.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
 from quorate.data.errors import Span
 from quorate.data.property_kinds import KindPredicates, PropertyKind
@@ -168,7 +167,7 @@ class Elements:
     option: int | None = None
 
 
-Domain: TypeAlias = AllOf | Range | Elements
+type Domain = AllOf | Range | Elements
 
 
 @dataclass(frozen=True)
@@ -203,9 +202,7 @@ class Do:
     result: Expr
 
 
-Expr: TypeAlias = (
-    Const | Local | Variable | Field | Index | Operate | Lazy | Choose | Convert | Make | Display | Slice | Fold | Do
-)
+Expr = Const | Local | Variable | Field | Index | Operate | Lazy | Choose | Convert | Make | Display | Slice | Fold | Do
 
 
 @dataclass(frozen=True)
@@ -293,7 +290,7 @@ class Guard:
     site: int
 
 
-Statement: TypeAlias = Assign | Store | Update | Branch | For | Block | Leave | Guard
+Statement = Assign | Store | Update | Branch | For | Block | Leave | Guard
 
 
 @dataclass(frozen=True)

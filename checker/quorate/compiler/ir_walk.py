@@ -6,18 +6,16 @@ import dataclasses
 import functools
 import weakref
 from collections.abc import Callable, Iterator
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from quorate.compiler import ir
 from quorate.language.types import Type
 
 # The annotations of dataclass fields that cannot contain IR nodes.
 _LEAF_ANNOTATIONS = ("Type", "int", "int | None", "str", "bool")
-Part = TypeVar("Part")
-Fact = TypeVar("Fact")
 
 
-class once_per_object(Generic[Part, Fact]):  # noqa: N801 - a decorator
+class once_per_object[Part, Fact]:  # noqa: N801 - a decorator
     """Memoize a function of an IR node or a type while that lives. `functools.cache` would hash the whole tree, and
     confuse objects whose differences `==` ignores. The result must not refer to the argument."""
 

@@ -169,8 +169,8 @@ def _lower_and_record(
 
 
 def _restore(shared: SharedScope, unpickler: _PartUnpickler) -> LoweredPart:
-    stored: _StoredPart
     stored, code = unpickler.load()
+    assert isinstance(stored, _StoredPart)
     if offset := len(shared.sites) - stored.first_site:
         # Nothing else refers to these nodes yet, so they can still change.
         for node in unpickler.load():

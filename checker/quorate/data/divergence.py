@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from quorate.data.errors import Span
 
-DivergenceKind: TypeAlias = Literal["new step", "missing step", "property", "none", "unknown"]
+type DivergenceKind = Literal["new step", "missing step", "property", "none", "unknown"]
 
 
 @dataclass(frozen=True)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from quorate.data.fieldless import Fieldless
 
@@ -31,4 +31,4 @@ class FailsUnderAnyFairness(Fieldless):
     """A property that fails under any fairness assumption on the actions."""
 
 
-FairnessNote: TypeAlias = StarvedSteps | SuggestedFairness | FailsUnderAnyFairness
+FairnessNote = StarvedSteps | SuggestedFairness | FailsUnderAnyFairness

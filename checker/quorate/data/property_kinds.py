@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
-from typing import Literal, Protocol, TypeAlias, assert_never
+from typing import Literal, Protocol, assert_never
 
-TemporalKind: TypeAlias = Literal[
+TemporalKind = Literal[
     "eventually", "always_eventually", "eventually_always", "leads_to", "recoverable", "temporal", "refines"
 ]
 """The properties that depend on whole executions or on future reachability. "temporal" is any other LTL formula."""
-QueryKind: TypeAlias = Literal["chance", "expected"]
+type QueryKind = Literal["chance", "expected"]
 """The probabilistic queries, whose result is a number."""
-PropertyKind: TypeAlias = Literal["invariant", "step_invariant", "reachable", "constraint", TemporalKind, QueryKind]
+type PropertyKind = Literal["invariant", "step_invariant", "reachable", "constraint", TemporalKind, QueryKind]
 """Everything that a model can declare as a `Property`."""
-ResultKind: TypeAlias = Literal[PropertyKind, "deadlock", "fault", "assertions"]
+type ResultKind = Literal[PropertyKind, "deadlock", "fault", "assertions"]
 """The subjects of verdicts: the declared properties and the built-in checks."""
-ViolationKind: TypeAlias = Literal["invariant", "step_invariant", "reachable", "deadlock", "fault"]
+type ViolationKind = Literal["invariant", "step_invariant", "reachable", "deadlock", "fault"]
 """The findings of a search or a random walk in a single state or step."""
-TraceKind: TypeAlias = Literal[PropertyKind, "deadlock", "fault", "induction", "difference", "run", "walk"]
+type TraceKind = Literal[PropertyKind, "deadlock", "fault", "induction", "difference", "run", "walk"]
 """The claims that a `Trace` can support."""
 
 

@@ -27,5 +27,5 @@ def force_step(model: Model, action: Action, arguments: Mapping[str, Any], befor
     try:
         model._interpreter.call(action, working, arguments, replace_require(action.body, lambda *_: None))
         return model._interpreter.make_state(working._working)
-    except (StepDisabled, Exception):  # noqa: BLE001 - something other than a guard prevents the step
+    except StepDisabled, Exception:  # noqa: BLE001 - something other than a guard prevents the step
         return None

@@ -37,7 +37,7 @@ class GeneratorReplay:
     def __init__(self, model: Model, processes: dict[str, Process]) -> None:
         self.model, self.processes = model, processes
         self.owners = {step: name for name, process in processes.items() for step in process.steps}
-        self.running: dict[tuple[str, Any], Generator[Any, Any, None]] = {}
+        self.running: dict[tuple[str, Any], Generator[Any, Any]] = {}
         self.unfollowed: set[str] = set()
         """The processes with a step that picks, or depends on shared objects. The generators run on values."""
         self.view: Any = None
@@ -106,13 +106,13 @@ class GeneratorReplay:
             if (name, node) != actor and self._pc(name, node, before) != self._pc(name, node, step.state):
                 del self.running[name, node]
 
-    def _start_generator(self, name: str, node: Any, before: State) -> Generator[Any, Any, None] | None:
+    def _start_generator(self, name: str, node: Any, before: State) -> Generator[Any, Any] | None:
         """Start a process's generator, or return None if the process is not at its initial label."""
         process = self.processes[name]
         if self._pc(name, node, before) != process.init:
             return None
         self._load_state(before, None)
-        generator: Generator[Any, Any, None] = process.body(self.view, *([] if node is None else [node]))
+        generator: Generator[Any, Any] = process.body(self.view, *([] if node is None else [node]))
         if _yield_label(next(generator)) != process.init:
             raise self._mismatch_error(name, "starts at a different label")
         return generator

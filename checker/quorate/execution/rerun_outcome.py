@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from quorate.data.errors import Exit, Span
 from quorate.data.reasons.rerun import (
@@ -80,7 +80,7 @@ class Undecided:
         return describe_undecided(self.why)
 
 
-RerunOutcome: TypeAlias = Still | Blocked | Gone | Undecided
+type RerunOutcome = Still | Blocked | Gone | Undecided
 
 
 @dataclass(frozen=True)

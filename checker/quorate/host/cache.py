@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.host.cache_eviction import mark_used, note_write
 from quorate.host.digest import digest
@@ -20,7 +20,6 @@ from quorate.host.question import question_digest
 NO_CACHE_DIR = Path(os.devnull) / "quorate"
 """A directory that can be neither created nor read, which disables the cache."""
 _CHECKSUM_LENGTH = len(digest(b""))
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -88,7 +87,7 @@ class ResultStore:
         # A worker loads the models again, possibly after an edit.
         return ResultStore, (self.folder, self.is_fresh)
 
-    def once(self, compute: Callable[..., T], *arguments: object) -> T:
+    def once[T](self, compute: Callable[..., T], *arguments: object) -> T:
         """Return `compute(*arguments)`, computing it only on the first call of this run."""
         key = (compute, *arguments)
         if key not in self._memo:
@@ -165,5 +164,5 @@ def _user_cache_dir() -> Path:
 
     try:
         return platformdirs.user_cache_path("quorate", appauthor=False)
-    except (OSError, RuntimeError, ValueError):
+    except OSError, RuntimeError, ValueError:
         return NO_CACHE_DIR

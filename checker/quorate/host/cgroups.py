@@ -82,7 +82,7 @@ def _read_lines(file: Path) -> list[str]:
     # An unrelated mount point may have any bytes in its name.
     try:
         return os.fsdecode(file.read_bytes()).split("\n")
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return []
 
 

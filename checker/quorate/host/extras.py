@@ -10,7 +10,7 @@ from pathlib import Path
 from quorate.data.errors import UsageError
 from quorate.host import shell
 
-EXTRAS = {"chance": "scipy>=1.15", "cluster": "distributed>=2024.8", "mcp": "mcp>=2"}
+EXTRAS = {"chance": "scipy>=1.18", "cluster": "distributed>=2027.1", "mcp": "mcp>=2.4"}
 """The requirement of each extra in pyproject.toml."""
 
 

@@ -9,10 +9,10 @@ import sys
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from pathlib import Path
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
-AccessKind: TypeAlias = Literal["read", "write", "list", "stat"]
-AccessListener: TypeAlias = Callable[[AccessKind, Path], None]
+type AccessKind = Literal["read", "write", "list", "stat"]
+type AccessListener = Callable[[AccessKind, Path], None]
 
 AUDITED: dict[str, AccessKind] = {"open": "read", "os.listdir": "list", "os.scandir": "list"}
 UNAUDITED = ((os, "stat"), (os, "lstat"), (os.path, "exists"), (os.path, "isfile"), (os.path, "isdir"))

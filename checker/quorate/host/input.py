@@ -196,7 +196,7 @@ def _pipe_identity(path: Path) -> Hashable | None:
         return sys.stdin
     try:
         status = path.stat()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return (status.st_dev, status.st_ino) if stat.S_ISFIFO(status.st_mode) else None
 
@@ -209,7 +209,7 @@ def _open_decompressed(path: Path, on_wait: Callable[[], None] | None = None) ->
             file = raw if on_wait is None or not is_piped(path) else io.BufferedReader(_PolledPipe(raw, on_wait))
             module = next((module for magic, module in DECOMPRESSORS.items() if file.peek(6).startswith(magic)), None)
             yield file if module is None else import_module(module).open(file)
-    except (QuorateError, MemoryError):
+    except QuorateError, MemoryError:
         raise
     except FileNotFoundError:
         raise UsageError(f"there is no file {path}") from None

@@ -13,9 +13,8 @@ import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from types import FrameType
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
-T = TypeVar("T")
 NATIVE_THREAD = "quorate-native-call"
 GRACE_SECONDS = 0.5
 """The time for which abortable work continues after Ctrl-C, so that a small model still gets a full report."""
@@ -81,12 +80,12 @@ def abort_if_overdue() -> None:
         raise KeyboardInterrupt
 
 
-def call_abortably(function: Callable[[], T]) -> T:
+def call_abortably[T](function: Callable[[], T]) -> T:
     """Call native code that cannot poll. If Ctrl-C aborts the wait, the call continues in an abandoned thread."""
     return _call_in_thread(function, abort_if_overdue) if _active_interrupt().is_abortable else function()
 
 
-def call_unless_interrupted(function: Callable[[], T]) -> T | None:
+def call_unless_interrupted[T](function: Callable[[], T]) -> T | None:
     """Do dispensable work, such as an optimization, and abandon it at Ctrl-C. Any thread may call this."""
     interrupt = _installed_interrupt()
     if not interrupt.may_abort:
@@ -103,7 +102,7 @@ def call_unless_interrupted(function: Callable[[], T]) -> T | None:
         return None
 
 
-def _call_in_thread(function: Callable[[], T], poll: Callable[[], None]) -> T:
+def _call_in_thread[T](function: Callable[[], T], poll: Callable[[], None]) -> T:
     from concurrent.futures import Future
 
     result = Future[T]()

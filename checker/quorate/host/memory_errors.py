@@ -34,7 +34,7 @@ def as_memory_error(error: BaseException) -> StoppedError | None:
     """Return the error to report if a lack of memory caused `error`, or else None."""
     try:
         limit = memory_limit()
-    except (ImportError, MemoryError):
+    except ImportError, MemoryError:
         # Even the small `resource` module no longer fits.
         return StoppedError("not enough memory")
     hint: str | None = None

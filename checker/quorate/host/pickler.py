@@ -28,11 +28,11 @@ import types
 import typing
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.host import unpickler
 
-Reduction: TypeAlias = tuple[Any, ...]
+type Reduction = tuple[Any, ...]
 QUORATE_PACKAGES = ("quorate", "quorate_reports")
 _PROTOCOL = pickle.HIGHEST_PROTOCOL
 _MODULE_MACHINERY = ("__builtins__", "__loader__", "__spec__", "__warningregistry__")

@@ -8,13 +8,11 @@ from collections import deque
 from collections.abc import Callable, Generator, Sequence
 from contextlib import ExitStack, suppress
 from multiprocessing.connection import Connection
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.host.deadline import Deadline
 from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild, is_readable, wait_for_any
 
-Job = TypeVar("Job")
-Result = TypeVar("Result")
 GRACE_SECONDS = 1.0
 """The time that an interrupted job gets for a partial result. Then its worker is killed, and it yields None."""
 POLL_SECONDS = 0.2
@@ -24,14 +22,14 @@ class WorkerDied:
     """The result of a job whose worker process exited or was killed."""
 
 
-def run_jobs(
+def run_jobs[Job, Result](
     work: Callable[[Job, Callable[[], bool], Callable[[Any], None]], Result],
     jobs: Sequence[Job],
     workers: int,
     interrupted: Callable[[], bool],
     on_progress: Callable[[Job, Any], None],
     is_cancelled: Callable[[Job], bool] = lambda _: False,
-) -> Generator[tuple[Job, Result | WorkerDied | None], None, None]:
+) -> Generator[tuple[Job, Result | WorkerDied | None]]:
     """Run `work(job, interrupted, report_progress)` for each job, and yield (job, result) in completion order.
 
     A job is stopped after an interruption, or once it `is_cancelled`: it is signaled if it is running, and otherwise

@@ -49,7 +49,7 @@ def default_workers() -> int:
 
     try:
         count = len(psutil.Process().cpu_affinity())
-    except (AttributeError, OSError, psutil.Error):
+    except AttributeError, OSError, psutil.Error:
         # macOS has no CPU affinity.
         count = psutil.cpu_count() or 1
     quota = cgroups.cpu_quota()
@@ -135,7 +135,7 @@ def cpu_time(pid: int) -> float | None:
 
     try:
         times = psutil.Process(pid).cpu_times()
-    except (OSError, psutil.Error):
+    except OSError, psutil.Error:
         return None
     return float(times.user + times.system)
 
@@ -157,7 +157,7 @@ def resident_memory(pid: int) -> int:
 
     try:
         return int(psutil.Process(pid).memory_info().rss)
-    except (OSError, psutil.Error):
+    except OSError, psutil.Error:
         return 0
 
 

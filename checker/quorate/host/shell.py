@@ -9,9 +9,9 @@ import sys
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
-from typing import Literal, TypeAlias
+from typing import Literal
 
-Shell: TypeAlias = Literal["posix", "powershell", "cmd"]
+type Shell = Literal["posix", "powershell", "cmd"]
 
 _SHELL_BY_PROGRAM: dict[str, Shell] = {
     "cmd": "cmd",

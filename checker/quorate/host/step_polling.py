@@ -9,11 +9,10 @@ import sys
 from collections.abc import Callable
 from contextlib import redirect_stdout
 from contextvars import ContextVar
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.host.interrupt import abort_if_overdue
 
-T = TypeVar("T")
 TICKS_PER_POLL = 256
 OPTIONAL_POLLS = 1_000
 """The `StepBudget` of one run of a step or a condition."""
@@ -24,7 +23,7 @@ POLLS_IN_STEP: ContextVar[int] = ContextVar("polls_in_step", default=0)
 _TICKS = itertools.cycle(range(TICKS_PER_POLL))
 
 
-def tick(value: T) -> T:
+def tick[T](value: T) -> T:
     """Return `value`, and occasionally poll."""
     if not next(_TICKS):
         STEP_POLL.get()()
@@ -60,7 +59,7 @@ class StepBudget:
         return isinstance(error, _StepOverrun)
 
 
-def call_traced(on_call: Callable[..., Any], function: Callable[..., T], *arguments: Any) -> T:
+def call_traced[T](on_call: Callable[..., Any], function: Callable[..., T], *arguments: Any) -> T:
     """Call `function` with `on_call` as the trace function, and discard what it prints."""
     previous = sys.gettrace()
     was_collecting = gc.isenabled()

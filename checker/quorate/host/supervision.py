@@ -69,7 +69,7 @@ class SupervisedChild:
         started = time.perf_counter()
         try:
             message = self._pipe.recv() if is_readable(self._pipe, timeout, self.deadline) else NO_MESSAGE
-        except (EOFError, OSError):
+        except EOFError, OSError:
             raise ChildExitedError from None
         if isinstance(message, QuorateError):
             raise message

@@ -110,7 +110,7 @@ def _writer_lock(temporary: Path) -> Iterator[None]:
             raise OSError(errno.EBUSY, "another process is writing it") from None
         except PermissionError:
             raise
-        except (ImportError, OSError):
+        except ImportError, OSError:
             _delete_if_possible(path)
         else:
             # filelock deletes the file only on Windows. Elsewhere the holder may, because filelock retries if the file

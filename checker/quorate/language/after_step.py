@@ -11,7 +11,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import DeclarationError
-from quorate.language.actions import Action, AfterStep, Body
+from quorate.language.actions import Action, AfterStep
 from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.declarations import as_declaration
 from quorate.language.node_declarations import Node
@@ -27,7 +27,7 @@ _NODE_ATTRIBUTE = "__quorate_after_step__"
 _STEP_ATTRIBUTE = "__quorate_step__"
 
 
-def after_step(*misused: Any, **node: Any) -> Callable[[Body], Body]:
+def after_step[Body: Callable[..., Any]](*misused: Any, **node: Any) -> Callable[[Body], Body]:
     """Declare a method that ends every step of a node, to record its history: `@after_step(i=Server)`.
 
     The node is that of a process, the `dst` of the received message, or else the action's first argument of that type.

@@ -16,15 +16,15 @@ import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from types import FrameType
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.data.errors import DeclarationError
 from quorate.language.declarations import Bool, Declaration
 from quorate.language.source.parse_cache import parse_file
 from quorate.language.types.python_classes import field_names
 
-_Definition: TypeAlias = ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
-_Comprehension: TypeAlias = ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
+_Definition = ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
+_Comprehension = ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
 _MISSING: Any = object()
 
 

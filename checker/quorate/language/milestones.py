@@ -8,12 +8,11 @@ import string
 import types
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.data.errors import DeclarationError
 from quorate.language.properties.base import Property
 
-Decorated = TypeVar("Decorated")
 ATTRIBUTE = "_quorate_milestones"
 USAGE_HINT = 'write `@milestone("{v} chosen in ballot {b}")` above a helper method or a property'
 
@@ -25,7 +24,7 @@ class MilestoneTemplate:
     pieces: tuple[str | ast.expr, ...]
 
 
-def milestone(text: str) -> Callable[[Decorated], Decorated]:
+def milestone[Decorated](text: str) -> Callable[[Decorated], Decorated]:
     """Name a part of a violation: `@milestone("{v} chosen in ballot {b}")` on a helper method or a property.
 
     The braces hold expressions over the function's parameters and the variables of its quantifiers. A counterexample
@@ -65,7 +64,7 @@ def _parse_template(text: object) -> MilestoneTemplate:
             if specification or conversion:
                 raise _error(f"the milestone {text!r} has a format specification, which is not supported")
             pieces += [literal] if source is None else [literal, ast.parse(source.strip(), mode="eval").body]
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         raise _error(f"each pair of braces in the milestone {text!r} must hold one expression") from None
     return MilestoneTemplate(tuple(pieces))
 

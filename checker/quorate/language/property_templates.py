@@ -13,7 +13,7 @@ import typing
 from collections.abc import Callable
 from dataclasses import dataclass
 from types import FunctionType
-from typing import Any, ParamSpec
+from typing import Any
 
 from quorate.data.errors import DeclarationError, Span
 from quorate.data.property_kinds import PropertyKind, state_count
@@ -25,8 +25,6 @@ from quorate.language.source.locations import find_declaration
 from quorate.language.transform import property_templates as templates
 from quorate.language.transform.modules import GeneratedModule
 from quorate.language.transform.syntax import call, generator, load, subscript
-
-P = ParamSpec("P")
 
 
 @dataclass(frozen=True)
@@ -93,7 +91,7 @@ class TemplateProperty(Property):
         return Property(self.kind, predicate, given=self.name)
 
 
-def property_template(kind: PropertyKind) -> Callable[[Callable[P, bool]], Callable[P, Property]]:
+def property_template[**P](kind: PropertyKind) -> Callable[[Callable[P, bool]], Callable[P, Property]]:
     """Return a decorator that turns a rule into a template for properties of the given `kind`.
 
     Each parameter of the rule must be annotated with `Takes`. The first paragraph of the rule's docstring becomes the

@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Generator, Sequence
 from functools import reduce
 from itertools import accumulate, islice
 from operator import add, or_
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Protocol
 
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import VIOLATING_STEPS, ExpansionStop, Job, stutter_words
@@ -158,7 +158,7 @@ class SuccessorBatch:
         return sum(size for size, live in zip(self.orbit_sizes, self.live, strict=True) if not live)
 
 
-Batches: TypeAlias = Generator[SuccessorBatch, None, None]
+type Batches = Generator[SuccessorBatch]
 
 
 class ExpanderThread:

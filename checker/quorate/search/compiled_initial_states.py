@@ -69,8 +69,8 @@ def compile_initial_states(
     for batch in worker.expand(0, 1):
         if batch.finding != ExpansionStop.NONE:
             return None
-        rows = np.frombuffer(memoryview(batch.buffer).cast("B"), np.uint64, batch.count * batch.words)
-        rows = rows.reshape(batch.count, batch.words)
+        words = np.frombuffer(memoryview(batch.buffer).cast("B"), np.uint64, batch.count * batch.words)
+        rows = words.reshape(batch.count, batch.words)
         emitted += batch.count
         for first in range(0, batch.count, STATES_PER_POLL):
             distinct |= dict.fromkeys(map(tuple, rows[first : first + STATES_PER_POLL].tolist()))

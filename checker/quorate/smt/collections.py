@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Iterator, Sequence
-from typing import TypeAlias
 
 from quorate.language.types import BagType, MapType, MessageType, RecordType, SeqType, SetType, Type, UnionType
 from quorate.smt.terms import (
@@ -24,7 +23,7 @@ from quorate.smt.terms import (
 from quorate.smt.type_encodings import all_values, encoder_for
 from quorate.smt.values import BoundedSequence, CannotEncode, FilteredList, Maybe, TaggedUnion, Value, merge
 
-RankTest: TypeAlias = Callable[[int, int], BoolTerm]
+type RankTest = Callable[[int, int], BoolTerm]
 
 
 def add_counts(x: IntTerm, y: IntTerm, max_sum: int) -> IntTerm:

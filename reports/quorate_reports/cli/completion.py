@@ -105,7 +105,7 @@ def _complete_path(args: Sequence[str], prefix: str) -> list[str]:
     folder, slash, _ = prefix.rpartition("/")
     try:
         entries = sorted(Path(f"{folder}/" if slash else ".").iterdir())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return []
     visible = [entry for entry in entries if not entry.name.startswith(".") and entry.name != "__pycache__"]
     return [f"{folder}{slash}{entry.name}{'/' if entry.is_dir() else ''}" for entry in visible]

@@ -66,7 +66,7 @@ def _find_module_file(module: str, folder: Path) -> Path | None:
     try:
         spec = importlib.util.find_spec(first)
         roots += [Path(root).parent for root in (spec and spec.submodule_search_locations) or ()]
-    except (ImportError, ValueError):
+    except ImportError, ValueError:
         pass
     for path in (root.joinpath(first, *rest) for root in roots):
         for file in (path.with_name(f"{path.name}.py"), path / "__init__.py"):
@@ -85,7 +85,7 @@ class _ModuleAst:
         """Parse a file, or return None if it is missing, unreadable or invalid."""
         try:
             return None if file is None else cls(file, ast.parse(file.read_bytes()))
-        except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
+        except OSError, SyntaxError, ValueError, RecursionError, MemoryError:
             return None
 
     @cached_property

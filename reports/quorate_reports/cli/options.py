@@ -14,14 +14,13 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any, Literal, TypeAlias, TypeVar, assert_never, get_args
+from typing import Any, Literal, assert_never, get_args
 
 from quorate.data.errors import UsageError, did_you_mean
 from quorate.host import shell
 from quorate.host.files import portable_path
 from quorate.language.loading.fault_budgets import merge_faults, parse_faults
 
-Options = TypeVar("Options")
 MODEL_HELP = "A shipped protocol (raft-paper), a file (my_raft.py, my_raft.py:Raft) or pkg.mod:Class."
 LIMITS, OUTPUT, ENGINE = "limits", "output", "engine"
 """Help headings that several commands share."""
@@ -107,7 +106,7 @@ def quiet_option() -> Any:
     return option("-q --quiet", "Print only the verdict, without progress.", default=False, rerun=False)
 
 
-TextOrJson: TypeAlias = Literal["text", "json"]
+TextOrJson = Literal["text", "json"]
 
 
 def report_format(formats: Any = TextOrJson) -> Any:
@@ -132,7 +131,9 @@ def is_json(output_format: TextOrJson) -> bool:
 # -- parsing and formatting of command lines
 
 
-def parse_options(options_class: type[Options], command: str, args: Sequence[str], *, strict: bool = True) -> Options:
+def parse_options[Options](
+    options_class: type[Options], command: str, args: Sequence[str], *, strict: bool = True
+) -> Options:
     """Parse `args` into an `options_class` instance. Raises UsageError for invalid input.
 
     Unless `strict` is set, missing positional arguments become None.

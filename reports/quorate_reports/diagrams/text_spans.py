@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from quorate_reports.text.values import Change, LabeledValue
 
 SpanStyle = Literal["plain", "place", "old", "new", "quiet"]
-TextSpan: TypeAlias = tuple[str, SpanStyle]
+type TextSpan = tuple[str, SpanStyle]
 
 
 def variable_spans(row: LabeledValue) -> list[TextSpan]:

@@ -10,7 +10,7 @@ import re
 from collections import OrderedDict
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.data.errors import ParameterError, UsageError
 from quorate.data.trace import Data, Trace
@@ -26,8 +26,8 @@ from quorate.language.transform.generated_steps import step_label, step_labels, 
 from quorate_reports.text.steps import format_assignment
 from quorate_reports.text.values import diff_states, format_short_call, format_step, printable
 
-ChoicePath: TypeAlias = tuple[str, ...]
-NamedSteps: TypeAlias = tuple[tuple[str, Transition], ...]
+type ChoicePath = tuple[str, ...]
+type NamedSteps = tuple[tuple[str, Transition], ...]
 MAX_STEPS = 1000
 PLAIN_CALL = re.compile(r"[\w(),=]{1,48}")
 """A call that is short and simple enough to name a step in a URL."""

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.data.trace import Trace
 
-T = TypeVar("T")
 
-
-def with_step_labels(result: T, labels: Mapping[str, str]) -> T:
+def with_step_labels[T](result: T, labels: Mapping[str, str]) -> T:
     """Return a copy of `result` for display, with `labels` applied to each nested `action` or `actions` field."""
 
     def relabel(value: Any, is_action: bool) -> Any:

@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from itertools import groupby
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from quorate_reports.text.columns import text_width
 
-Segment: TypeAlias = str | tuple[str, str]
+type Segment = str | tuple[str, str]
 """A plain string, or a (text, style) pair with a style from `quorate_reports.text.console`."""
 WORD_PATTERN = re.compile(r"\s*\S+\s*")
 DELETE_CONTROL_CHARS = dict.fromkeys(map(ord, "\a\b\v\f\r"))

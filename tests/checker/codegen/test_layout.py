@@ -83,7 +83,7 @@ def types(draw, others=networks):
         kind = Resolver({}).type(draw(declared | others(declared)))
         kind = kind.contents if isinstance(kind, NetworkType) else kind
         word_count(kind)
-    except (LoadError, ParameterError):
+    except LoadError, ParameterError:
         assume(False)
     return kind
 

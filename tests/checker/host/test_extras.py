@@ -40,7 +40,7 @@ def test_the_command_fits_the_installation(tmp_path, monkeypatch, folder, files,
     monkeypatch.setattr(sys, "executable", "/my env/python")
     monkeypatch.setattr(extras, "find_spec", lambda name: name if name in available else None)
     monkeypatch.setattr(extras.shutil, "which", lambda name: name if name in available else None)
-    assert extras.missing_extra_error("chance", "this").hint == f"{expected} 'scipy>=1.15'"
+    assert extras.missing_extra_error("chance", "this").hint == f"{expected} 'scipy>=1.18'"
 
 
 def test_powershell_calls_a_quoted_interpreter(monkeypatch):

@@ -1,6 +1,5 @@
 """The `lazy` imports of Python 3.15 run while a model loads, and never in a step."""
 
-
 import pytest
 
 from quorate import LoadError, check

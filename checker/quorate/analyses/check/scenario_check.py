@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from contextlib import closing
 from dataclasses import replace
-from typing import TypeAlias
 
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import FailsOutsideScenario
@@ -28,7 +27,7 @@ from quorate.search.limits import Limits, limiting_steps, run_until_stopped
 from quorate.search.options import SearchOptions
 from quorate.search.scenario_search import ScenarioRestriction
 
-CheckFunction: TypeAlias = Callable[[ModelBuild, Sequence[str], SearchOptions], CheckResult]
+type CheckFunction = Callable[[ModelBuild, Sequence[str], SearchOptions], CheckResult]
 """A function that checks the named properties of a model."""
 
 

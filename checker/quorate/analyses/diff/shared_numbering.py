@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TypeAlias
-
 import numpy as np
 from numpy.typing import NDArray
 
 from quorate.data.errors import InternalError
 from quorate.search.liveness.mapped_states import PackedStates
 
-IdArray: TypeAlias = NDArray[np.int64]
+type IdArray = NDArray[np.int64]
 
 
 def assign_row_ids(rows: PackedStates) -> IdArray:

@@ -8,7 +8,6 @@ so duplicate detection can skip any visited file whose profile hashes are disjoi
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeAlias
 
 import numpy as np
 import numpy.typing as npt
@@ -19,7 +18,7 @@ from quorate.codegen.packing.layout import cell_layout, occupied_bits, state_lay
 from quorate.host.digest import digest
 from quorate.language.types import MapType, Type
 
-ProfileSet: TypeAlias = npt.NDArray[np.uint64]
+type ProfileSet = npt.NDArray[np.uint64]
 """An identifier of the hashing scheme, followed by the sorted profile hashes. It is empty if they are unknown."""
 NO_PROFILES: ProfileSet = np.empty(0, np.uint64)
 SAMPLE_SIZE = 2048

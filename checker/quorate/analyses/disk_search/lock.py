@@ -71,5 +71,5 @@ def _is_stale_owner(owner: Path, host: str) -> bool:
     try:
         identity = json.loads(owner.read_bytes())
         return identity["host"] == host and not psutil.pid_exists(identity["process"])
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return False

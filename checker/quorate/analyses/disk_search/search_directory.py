@@ -12,7 +12,7 @@ import os
 import shutil
 from collections.abc import Callable, Iterable
 from pathlib import Path
-from typing import Any, Self, TypeAlias
+from typing import Any, Self
 
 from quorate.analyses.compatibility.corrections import CORRECTIONS, missing_corrections
 from quorate.analyses.disk_search.checkpoint import Checkpoint, CheckpointCodec
@@ -29,7 +29,7 @@ UNVALIDATED_FORMAT = 4
 """The format to which formats 1 to 3 are converted. All its levels need `revalidation`."""
 PARTLY_VALIDATED_FORMAT = 5
 """The format with the same resume key that records the progress of `revalidation`."""
-ResumeKeyFactory: TypeAlias = Callable[[type[Fingerprinter]], dict[str, Any]]
+type ResumeKeyFactory = Callable[[type[Fingerprinter]], dict[str, Any]]
 METADATA_FILE, CHECKPOINT_FILE = "search.json", "levels.json"
 _DATA_FILE_PREFIXES = ("level-", "run-", "old-", "model-")
 """The name prefixes of the files that a search creates and may delete."""
@@ -239,7 +239,7 @@ def read_json(path: Path) -> dict[str, Any] | None:
     """Return the parsed file, or None if it does not exist. Raises QuorateError if it is damaged or unreadable."""
     try:
         data: dict[str, Any] = json.loads(path.read_bytes())
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None
     except OSError as error:
         raise UsageError(f"--store {path.parent}: {error.strerror}") from None

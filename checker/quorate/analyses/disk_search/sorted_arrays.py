@@ -8,7 +8,6 @@ import functools
 import heapq
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import TypeAlias
 
 import numpy as np
 import numpy.typing as npt
@@ -20,9 +19,9 @@ from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_modul
 from quorate.codegen.llvm.module import Module
 from quorate.search.visited_set import compile_visited_set
 
-StateArray: TypeAlias = npt.NDArray[np.uint64]
-PackedState: TypeAlias = tuple[int, ...]
-IndexArray: TypeAlias = npt.NDArray[np.int64]
+type StateArray = npt.NDArray[np.uint64]
+type PackedState = tuple[int, ...]
+type IndexArray = npt.NDArray[np.int64]
 
 PAGE_PADDING = 8
 """The number of bytes past the end of a page that encoding or decoding may access."""

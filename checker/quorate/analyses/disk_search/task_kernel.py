@@ -123,7 +123,7 @@ class ArrayStateSource:
         return self.states.ctypes.data
 
     def address(self, state_id: int) -> int:
-        return self.states_address + self.states.strides[0] * state_id
+        return self.states_address + int(self.states.strides[0]) * state_id
 
 
 class ArrayExpander:

@@ -7,9 +7,9 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, CancelledError, Executor, Future, wait
 from contextlib import contextmanager
-from typing import Any, TypeAlias
+from typing import Any
 
-TaskCalls: TypeAlias = Sequence[tuple[Any, ...]]
+type TaskCalls = Sequence[tuple[Any, ...]]
 """A sequence of (function, *arguments) tuples."""
 POLL_SECONDS = 0.25
 WORKER_COUNT_SECONDS = 2.0

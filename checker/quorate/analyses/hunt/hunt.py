@@ -105,7 +105,7 @@ def _search_more_rounds(
         seconds, stop = (math.inf, deadline) if values is plan[-1] else (FIRST_SLICES[Strategy.COVERING], interrupted)
         try:
             result = run_strategy(build.with_parameters(values), safety, Strategy.COVERING, seconds, stop)
-        except (LoadError, ParameterError, UsageError):
+        except LoadError, ParameterError, UsageError:
             continue
         outcome = replace(outcome, instances=outcome.instances + 1)
         if _is_bug(result):
@@ -150,7 +150,7 @@ def _run_plan(
             try:
                 instance = build.with_parameters(values)
                 result = run_strategy(instance, safety, strategy, time_slice, deadline.interrupted)
-            except (LoadError, ParameterError, UsageError):
+            except LoadError, ParameterError, UsageError:
                 # The model rejects these values, its states become too large, or covering does not apply to a goal.
                 continue
             if values not in tried:

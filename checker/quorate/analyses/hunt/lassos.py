@@ -50,7 +50,7 @@ def hunt_lasso(
         try:
             instance = build.with_parameters(values)
             result = run_strategy(instance, properties, strategy, seconds, deadline.interrupted)
-        except (LoadError, ParameterError, UsageError):
+        except LoadError, ParameterError, UsageError:
             # The model rejects these values, its states become too large, or covering does not apply.
             continue
         instances += 1

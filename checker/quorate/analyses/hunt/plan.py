@@ -5,13 +5,12 @@ from __future__ import annotations
 import enum
 import itertools
 from collections.abc import Collection, Mapping, Sequence
-from typing import TypeAlias
 
 from quorate.language.inspection.active_assumptions import satisfies_assumptions
 from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.model import Model
 
-Values: TypeAlias = Mapping[str, int]
+type Values = Mapping[str, int]
 
 LASSO_INCREASES = (0, 1, 2, 3, 4, 6, 8, 12, 16, 32, 64)
 SMALLEST_CLUSTER = 2

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from multiprocessing.connection import Connection
 from pathlib import Path
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from quorate.analyses.check.check import check
 from quorate.analyses.diff.diff import compare
@@ -24,7 +24,7 @@ from quorate.host.bug_log import log_if_bug
 from quorate.language.loading.importer import QUORATE_PACKAGES, FileOverride
 from quorate.language.model import Model, user_classes
 
-MutantStatus: TypeAlias = Literal["killed", "survived", "equivalent", "unknown", "invalid"]
+type MutantStatus = Literal["killed", "survived", "equivalent", "unknown", "invalid"]
 MAX_UNSEARCHED_STATES = 100_000
 """The size up to which a mutant is also compared in a configuration that only scenarios and simulations use."""
 

@@ -178,7 +178,7 @@ class ProofCompletion:
         """
         try:
             code = system_digest(self.build.system(self.session.candidates)).digest
-        except (LoadError, UndescribableError):
+        except LoadError, UndescribableError:
             return CacheEntry(None)
         options = self.options
         question = (

@@ -113,7 +113,7 @@ class ProofCache:
             return CacheEntry(None)
         try:
             question = self.build.cached(_parametric_question, proof.scope.names, self.properties)
-        except (LoadError, ParameterError, UndescribableError):
+        except LoadError, ParameterError, UndescribableError:
             return CacheEntry(None)
         claim = (name, proof.scope, proof.bounds, proof.possible_failures)
         return solver_cache_entry(self.build.cache_dir, "scope", question, claim)

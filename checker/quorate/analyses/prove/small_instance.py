@@ -43,7 +43,7 @@ class SmallInstance:
             initial = list(itertools.islice(iter_initial_states(self.build.model), MAX_INITIAL))
             with WorkLimit(self.max_terms).activate():
                 return FiniteSolver(self.build, self.properties, initial, with_steps=False)
-        except (LoadError, WorkLimitExceeded):
+        except LoadError, WorkLimitExceeded:
             return None
 
     def counterexample(self, query: Query) -> Trace | None:

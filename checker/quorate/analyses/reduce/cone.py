@@ -10,7 +10,7 @@ from __future__ import annotations
 import copy
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from quorate.analyses.reduce.supported import IDENTITY_OPERATORS
 from quorate.compiler import ir
@@ -27,9 +27,9 @@ from quorate.language.types import (
     UnionType,
 )
 
-Place: TypeAlias = tuple[int, int | None]
+type Place = tuple[int, int | None]
 """The index of a variable, with the index of one message type if the variable is a set or bag of messages."""
-FieldKey: TypeAlias = tuple[str | None, str]
+type FieldKey = tuple[str | None, str]
 """The names of a record type and of a field. Records of one name convert into each other, so they share keys."""
 
 
@@ -42,7 +42,7 @@ class _KnownSlice(NamedTuple):
     fields: frozenset[FieldKey]
 
 
-KnownSlices: TypeAlias = dict[tuple[int, frozenset[Place], frozenset[FieldKey]], _KnownSlice]
+type KnownSlices = dict[tuple[int, frozenset[Place], frozenset[FieldKey]], _KnownSlice]
 """Slices by the ID of their action and by the cone before them."""
 
 

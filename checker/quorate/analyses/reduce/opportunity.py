@@ -35,5 +35,5 @@ def reducible_properties(
     )
     try:
         return candidates if initial and sweep_dead_cells(build.system(candidates), initial, deadline).rules else ()
-    except (DeadlineExceeded, KeyboardInterrupt):
+    except DeadlineExceeded, KeyboardInterrupt:
         return ()

@@ -37,7 +37,7 @@ def slice_system(system: ir.System, known_slices: KnownSlices | None = None) -> 
         return None
     try:
         sliced = ModelSlice(Cone(system, known_slices))
-    except (UnknownTargetError, RecursionError):
+    except UnknownTargetError, RecursionError:
         return None
     return sliced if sliced.removed else None
 

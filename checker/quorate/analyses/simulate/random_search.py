@@ -8,7 +8,6 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from itertools import takewhile
-from typing import TypeAlias
 
 from quorate.analyses.simulate.shrink import PackedState, WalkFailure
 from quorate.analyses.simulate.walks import WALKS_PER_BLOCK, WalkBlock, Walker, WalkerPool, WalkEvent, WalkResults
@@ -28,7 +27,7 @@ from quorate.search.explosion_diagnosis import constant_variables
 from quorate.search.limits import StopAtLimit, limiting_steps
 from quorate.search.options import SearchOptions
 
-PackedPath: TypeAlias = Sequence[PackedState]
+type PackedPath = Sequence[PackedState]
 MAX_PATHS_PER_STAGE = 64
 """The maximum number of paths to each stage that are kept as starting points for further walks."""
 STAGE_BLOCK_SIZE = 128

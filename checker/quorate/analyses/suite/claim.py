@@ -8,12 +8,12 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 from quorate.data.proof_scope import ParameterRange, ProofScope, ScopeLimit
 from quorate.language.transform.generated_steps import removed_step_label
 
-ParameterValue: TypeAlias = int | bool | str
+type ParameterValue = int | bool | str
 ASSERTION = "assertion"
 """The kind of a claim about an `assert` in a step."""
 

@@ -23,7 +23,7 @@ def model_warnings(build: ModelBuild, declared: type[Model]) -> list[Diagnostic]
     try:
         warnings = _lint(build)
         at_defaults = build.results.once(_lint_defaults, declared) if warnings else []
-    except (LoadError, ParameterError):
+    except LoadError, ParameterError:
         # The mistake is in a property or at parameters that the check does not use.
         return []
     common = (warning for warning in warnings if warning in at_defaults)

@@ -12,7 +12,6 @@ from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import groupby
-from typing import TypeAlias
 
 from quorate.analyses.suite.checks import SearchCheck
 from quorate.analyses.suite.hunt import format_check
@@ -35,7 +34,7 @@ MAX_RAISES = 3
 
 UNFINISHED = "the search for a larger value did not finish"
 
-Raises: TypeAlias = tuple[tuple[str, int], ...]
+type Raises = tuple[tuple[str, int], ...]
 """Bounds with their new values, in the order in which they were raised. A bound can occur several times."""
 
 

@@ -85,7 +85,7 @@ def _try_update(
     text = format_baseline(records, [*earlier, *losses])
     try:
         write_user_file(path, text.encode(), replaces="nothing" if content is None else content)
-    except (FileChangedError, FileExistsError):
+    except FileChangedError, FileExistsError:
         if not path.is_file():
             raise
         return None

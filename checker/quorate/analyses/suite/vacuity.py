@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TypeAlias
 
 from quorate.analyses.prove.defaults import free_parameters
 from quorate.analyses.suite.checks import ProofCheck, PropertyCheck, SearchCheck, SuiteCheck
@@ -20,7 +19,7 @@ from quorate.language.loading.property_selection import select_properties, with_
 from quorate.language.model import Model, user_classes
 from quorate.language.properties.base import Property
 
-InvariantKey: TypeAlias = tuple[type, str]
+type InvariantKey = tuple[type, str]
 """The class that defines an invariant, and its name. Subclasses share the key of an inherited invariant."""
 
 

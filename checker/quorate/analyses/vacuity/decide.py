@@ -115,7 +115,7 @@ def _decide_with_z3(condition: CompiledInvariant) -> bool | None:
             to_z3_bool(or_(not_(holds), *(fails for _, fails in faults))),
         )
         answer = solver.check()
-    except (CannotEncode, z3.Z3Exception):
+    except CannotEncode, z3.Z3Exception:
         return None
     if answer != z3.sat:
         return True if answer == z3.unsat else None

@@ -6,11 +6,11 @@ line of text as soon as it is emitted.
 
 from __future__ import annotations
 
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 I1, I8, I16, I32, I64 = "i1", "i8", "i16", "i32", "i64"
 POINTER, VOID = "ptr", "void"
-LoopHint: TypeAlias = Literal["unrolled", "short", "scalar"]
+type LoopHint = Literal["unrolled", "short", "scalar"]
 """A hint for LLVM: unroll a loop fully, or keep its code short, with or without vectorizing it."""
 _LOOP_METADATA = {
     "unrolled": '!{!"llvm.loop.unroll.full"}',

@@ -9,14 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import groupby
-from typing import TypeAlias
 
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I64, Value, i64
 
 MAX_UNROLLED_WORDS = 16
 ALL_BITS = (1 << 64) - 1
-WordIndex: TypeAlias = int | Value
+type WordIndex = int | Value
 """A constant in unrolled code, and the counter in a loop."""
 
 

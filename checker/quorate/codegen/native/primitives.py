@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from typing import Annotated, Any, TypeAlias
+from typing import Annotated, Any
 
 HEAP = 1
 """The reference to a program's `Heap`, which is its first object."""
@@ -25,7 +25,7 @@ CHUNK_WORDS = 1 << 15
 LARGE_BLOCK = 256
 """A freed block of at least this many words is reused in pieces, and a smaller one only for the same size."""
 
-Small: TypeAlias = Annotated[int, "32 bits"]
+Small = Annotated[int, "32 bits"]
 """A number that is never negative, and at most the number of objects in a heap."""
 
 

@@ -7,7 +7,7 @@ import functools
 import inspect
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.module import Module
@@ -17,7 +17,6 @@ from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.host.memory import HUGE_PAGE, ReservedMemory, reservable_memory
 
 WORD = ctypes.c_uint64
-T = TypeVar("T")
 MAX_HEAP_BYTES = 8 << 32
 """The reach of a 32-bit reference."""
 MIN_HEAP_BYTES = 1 << 24
@@ -61,7 +60,7 @@ class NativeProgram:
         """Release the heap, which invalidates every object in it."""
         self._memory.close()
 
-    def copy(self, value: T) -> T:
+    def copy[T](self, value: T) -> T:
         """Copy a dataclass or a `Words` into the heap, with all that it refers to, and return a view of the copy."""
         view: T = self.view(self.word_of(value, type(value), {}), type(value))
         return view

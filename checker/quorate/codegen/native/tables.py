@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 from quorate.codegen.native.primitives import Small, Words, copy_into, free_words, new_words, reinterpret, words_from
 
-T = TypeVar("T")
 GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15
 LOW_HALF = (1 << 32) - 1
 
 
 @dataclass
-class TableItem(Generic[T]):
+class TableItem[T]:
     """One word, which the `length` words of the key follow."""
 
     length: Small
@@ -25,7 +23,7 @@ class TableItem(Generic[T]):
 
 
 @dataclass
-class WordTable(Generic[T]):
+class WordTable[T]:
     """A map whose keys are strings of words, which it compares in full.
 
     A slot has the digest of a key in its upper half, and the item in its lower half.

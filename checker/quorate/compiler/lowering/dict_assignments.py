@@ -65,6 +65,7 @@ def assign_map_view(ctx: LoweringContext, target: ast.Name, view: ast.Attribute)
 
 def assign_dict_comprehension(ctx: LoweringContext, target: ast.Name, node: ast.DictComp) -> list[ir.Statement]:
     """Bind a local to a dict comprehension that may omit or repeat keys."""
+    assert node.value is not None
     key_loops, key = _lower_column(ctx, node, node.key)
     value_loops, value = _lower_column(ctx, node, node.value)
     check_hashable(ctx, key, "be a key of a dict", node.key)

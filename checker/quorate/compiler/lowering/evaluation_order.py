@@ -5,11 +5,9 @@ from __future__ import annotations
 import ast
 import copy
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.compiler.lowering import desugar
-
-AstNode = TypeVar("AstNode", bound=ast.AST)
 
 EVALUATED_FIRST: dict[type[ast.AST], str] = {
     ast.Assert: "test",
@@ -29,7 +27,7 @@ EVALUATED_FIRST: dict[type[ast.AST], str] = {
 """The field that Python evaluates first, or whose first item it does."""
 
 
-def split_leading_assignment(
+def split_leading_assignment[AstNode: ast.AST](
     root: AstNode, has_effect: Callable[[ast.Call], bool] = lambda call: False
 ) -> tuple[ast.Assign, AstNode] | None:
     """Split off the `:=`, or the method call with an effect, that `root` starts with.

@@ -7,7 +7,7 @@ import itertools
 from collections import Counter
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import Any, TypeAlias, assert_never
+from typing import Any, assert_never
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, map_children, walk_ir
@@ -21,7 +21,7 @@ COMMUTATIVE_OPERATORS = ("add", "union", "intersection", "bitor", "bitand", "bit
 """The operators with which a loop can accumulate a result in any order."""
 SUBTRACTIVE_OPERATORS = ("sub", "difference")
 """The operators that are order-independent only if the accumulator is the first operand."""
-Region: TypeAlias = tuple[int | str, ...]
+type Region = tuple[int | str, ...]
 """The index of a variable, followed by field names. It stands for that field in every entry of the maps on the way."""
 
 

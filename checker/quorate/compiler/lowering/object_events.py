@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import ast
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.data.errors import Span
 
 ANY_KEY = "[]"
-Shape: TypeAlias = tuple[str, ...]
+type Shape = tuple[str, ...]
 """A set of locations: a variable's name, followed by field names, and by `ANY_KEY` for each subscript."""
 
 
@@ -42,5 +42,5 @@ class ObjectWrite:
     span: Span
 
 
-ObjectEvent: TypeAlias = Reference | ReferenceUse | ObjectWrite
+type ObjectEvent = Reference | ReferenceUse | ObjectWrite
 """A `Reference` is the event of its binding."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
@@ -27,7 +27,7 @@ class _Tracked:
     write: ObjectWrite | None = None
 
 
-_Facts: TypeAlias = frozenset[_Tracked]
+type _Facts = frozenset[_Tracked]
 
 
 class ObjectFlow:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import dataclasses
 import math
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, locals_read, map_children, read_set, walk_ir, write_set
@@ -18,8 +18,8 @@ from quorate.compiler.search_loops import assigned_slots
 from quorate.compiler.speculation_safety import always_fits, node_may_fail
 from quorate.language.types import BagType, EnumType, IntType, OptionType, RecordType, SeqType, SetType, UnionType
 
-PathFact: TypeAlias = tuple[str, Any, Any]
-PathFacts: TypeAlias = frozenset[PathFact]
+type PathFact = tuple[str, Any, Any]
+type PathFacts = frozenset[PathFact]
 NO_FACTS: PathFacts = frozenset()
 
 

@@ -43,9 +43,9 @@ def python_accepts(operation: Callable[..., Any], *kinds: Type) -> bool:
     """Return True if CPython applies an operation to values of these types without a TypeError."""
     try:
         operation(*map(_sample, kinds))
-    except (TypeError, AttributeError):
+    except TypeError, AttributeError:
         return False
-    except (ArithmeticError, LookupError, ValueError):
+    except ArithmeticError, LookupError, ValueError:
         pass
     return True
 

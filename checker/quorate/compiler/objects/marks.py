@@ -8,13 +8,11 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from quorate.compiler import ir
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Span
-
-Mark = TypeVar("Mark")
 
 
 @dataclass(frozen=True)
@@ -45,7 +43,7 @@ class SourceNode(NamedTuple):
         return self.function.name_span() if self.node is self.function.tree else self.function.span(self.node)
 
 
-class _ByIdentity(Generic[Mark]):
+class _ByIdentity[Mark]:
     """A table of marks for IR nodes, which compare by value. It keeps the nodes alive, so that no `id` is reused."""
 
     def __init__(self) -> None:

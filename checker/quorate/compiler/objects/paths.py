@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple
 
 from quorate.compiler import ir
 from quorate.compiler.ir import MAX_SEQ_LENGTH
@@ -35,8 +35,8 @@ class PathKey(NamedTuple):
     reads: frozenset[Root] = frozenset()
 
 
-Step: TypeAlias = str | PathKey
-Path: TypeAlias = tuple[Any, ...]
+type Step = str | PathKey
+type Path = tuple[Any, ...]
 """A `Root`, followed by field names and keys."""
 
 VAGUE_KINDS = ("any", "earlier", "from", "before")

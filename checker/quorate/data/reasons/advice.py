@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Literal, TypeAlias, assert_never
+from typing import Literal, assert_never
 
 from quorate.data.errors import Diagnostic, join_names
 from quorate.data.fieldless import Fieldless
@@ -12,7 +12,7 @@ from quorate.data.reasons.size_advice import GUIDE
 
 # -- suggested commands
 
-CommandGoal: TypeAlias = Literal[
+type CommandGoal = Literal[
     "show", "check point", "explore", "resume", "use disk", "simulate", "simulate along", "simulate longer",
     "check along", "raise bound", "enlarge", "check liveness", "run suite", "run suite with liveness", "reduce",
     "write html",
@@ -146,7 +146,7 @@ class HiddenBugWarning:
     remark: Diagnostic
 
 
-AdviceNote: TypeAlias = (
+type AdviceNote = (
     ExpectedViolationMissed
     | UntakenActions
     | ParametersFromFolder

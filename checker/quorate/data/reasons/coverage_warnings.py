@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from quorate.data.errors import Diagnostic, Span
 
@@ -38,7 +38,7 @@ class StuckMessages:
     span: Span
 
 
-CoverageWarning: TypeAlias = UncoveredAction | ConstantVariable | EmptyQuantifier | StuckMessages | Diagnostic
+type CoverageWarning = UncoveredAction | ConstantVariable | EmptyQuantifier | StuckMessages | Diagnostic
 """A `Diagnostic` in this union is a lint warning about the model's source."""
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from quorate.data.fieldless import Fieldless
 
@@ -21,7 +21,7 @@ class ArgumentsUnavailable(Fieldless):
     """A step whose arguments each have the right type, but cannot be chosen together in the current state."""
 
 
-DisabledStep: TypeAlias = StepBlocked | NoSuchMessage | ArgumentsUnavailable
+type DisabledStep = StepBlocked | NoSuchMessage | ArgumentsUnavailable
 
 
 def describe_disabled_step(reason: DisabledStep) -> str:

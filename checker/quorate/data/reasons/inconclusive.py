@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Literal, TypeAlias, assert_never
+from typing import TYPE_CHECKING, Literal, assert_never
 
 from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
@@ -13,8 +13,8 @@ if TYPE_CHECKING:
     from quorate.data.reasons.unproved import UnprovedReason
     from quorate.data.trace import Trace
 
-LimitKind: TypeAlias = Literal["states", "depth", "time", "memory"]
-StopCause: TypeAlias = Literal["interrupted", "states", "depth", "time", "memory", "disk", "walks", "other"]
+type LimitKind = Literal["states", "depth", "time", "memory"]
+type StopCause = Literal["interrupted", "states", "depth", "time", "memory", "disk", "walks", "other"]
 
 
 @dataclass(frozen=True)
@@ -184,7 +184,7 @@ class SolverStopped:
     depth: int
 
 
-StopReason: TypeAlias = (
+StopReason = (
     Interrupted
     | LimitReached
     | StateCountOverflow
@@ -209,7 +209,7 @@ StopReason: TypeAlias = (
     | OnlySimulated
     | SolverStopped
 )
-InconclusiveReason: TypeAlias = "StopReason | UnprovedReason"
+type InconclusiveReason = StopReason | UnprovedReason
 
 
 def stop_cause(reason: InconclusiveReason) -> StopCause:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
@@ -31,7 +31,7 @@ class LivenessBudgetExhausted(Fieldless):
     """An attempt that used up its work budget."""
 
 
-LivenessReason: TypeAlias = OutsideLivenessRule | DoesNotSettle | MayStopShort | LivenessBudgetExhausted
+LivenessReason = OutsideLivenessRule | DoesNotSettle | MayStopShort | LivenessBudgetExhausted
 
 
 def describe_reason(reason: LivenessReason) -> str:
@@ -70,7 +70,7 @@ class PremiseNotUsed:
     condition: str
 
 
-LivenessObstacle: TypeAlias = FairnessNotUsed | LemmaNotUsed | PremiseNotUsed
+type LivenessObstacle = FairnessNotUsed | LemmaNotUsed | PremiseNotUsed
 
 
 def describe_obstacle(obstacle: LivenessObstacle) -> str:

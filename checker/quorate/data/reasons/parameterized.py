@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
@@ -48,7 +48,7 @@ class NotValidated:
     property: str
 
 
-ProofGap: TypeAlias = InitiationUnproved | ConsecutionUnproved | LemmaUnproved | LemmaNotEncodable | NotValidated
+type ProofGap = InitiationUnproved | ConsecutionUnproved | LemmaUnproved | LemmaNotEncodable | NotValidated
 
 
 def describe_proof_gap(gap: ProofGap) -> str:
@@ -101,7 +101,7 @@ class LemmasUnconfirmed(Fieldless):
     """Lemmas were inferred, but the final proof that uses them did not succeed in the remaining time."""
 
 
-InferenceFailure: TypeAlias = NoLemmaBlocksCti | OnlyInstanceProved | LemmasTimedOut | LemmasStalled | LemmasUnconfirmed
+type InferenceFailure = NoLemmaBlocksCti | OnlyInstanceProved | LemmasTimedOut | LemmasStalled | LemmasUnconfirmed
 
 
 def describe_failure(failure: InferenceFailure) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Literal, TypeAlias, assert_never
+from typing import Literal, assert_never
 
 from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import disabled_step
@@ -20,7 +20,7 @@ class DroppedByConstraint:
     constraint: str
 
 
-BlockedReason: TypeAlias = (
+type BlockedReason = (
     NoMatchingStep
     | DroppedByConstraint
     | disabled_step.StepBlocked
@@ -101,7 +101,7 @@ class LoopIsUnfair:
     action: str
 
 
-ResolvedReason: TypeAlias = (
+type ResolvedReason = (
     PropertyHoldsNow
     | PropertyFalseBeforeStep
     | ConditionNowReachable
@@ -217,7 +217,7 @@ class NotALasso(Fieldless):
     """A trace without a loop, which cannot decide a temporal property."""
 
 
-UndecidedReason: TypeAlias = (
+type UndecidedReason = (
     UnrelatedModel
     | MissingFromModel
     | MissingArgumentValue

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from quorate.data.errors import join_names
 
@@ -34,7 +34,7 @@ class LowerBounds:
     values: tuple[tuple[str, int], ...]
 
 
-SizeEdit: TypeAlias = PruneWhenFull | LimitLateMessages | LowerBounds
+type SizeEdit = PruneWhenFull | LimitLateMessages | LowerBounds
 
 
 @dataclass(frozen=True)

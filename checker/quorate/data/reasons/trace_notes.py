@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Literal, TypeAlias, assert_never
+from typing import Literal, assert_never
 
 from quorate.data.errors import join_names
 from quorate.data.fairness_notes import FailsUnderAnyFairness, StarvedSteps, SuggestedFairness
@@ -75,7 +75,7 @@ class NeedsLoss:
     network: str
 
 
-TraceNote: TypeAlias = (
+type TraceNote = (
     NeedsLoss
     | HoldsBeforeCutoff
     | RunIsStuck

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias
 
 from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
@@ -126,7 +125,7 @@ class DepthBoundReached:
     most: int
 
 
-UnprovedReason: TypeAlias = (
+UnprovedReason = (
     NoTimeLeft
     | QueryTimedOut
     | StepLimitReached

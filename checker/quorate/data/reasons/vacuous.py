@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from quorate.data.errors import NOTHING_CHECKED, join_names
 from quorate.data.fieldless import Fieldless
@@ -102,7 +102,7 @@ class NoInvariant(Fieldless):
     """A proof attempt on a model without invariants."""
 
 
-VacuityReason: TypeAlias = (
+type VacuityReason = (
     NeverReached
     | PremiseNeverTrue
     | PremiseNotReached

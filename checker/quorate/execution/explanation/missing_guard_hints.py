@@ -84,7 +84,7 @@ def _suggest_guard(fault: Fault, model: Model) -> str:
     line = "" if fault.span is None else linecache.getline(fault.span.path, fault.span.line).strip()
     try:
         statement = ast.parse(line).body[0]
-    except (SyntaxError, IndexError):
+    except SyntaxError, IndexError:
         return "require(...)"
     match statement:
         case ast.AugAssign(target, ast.Add() | ast.Sub() as op, ast.Constant(int(delta))):

@@ -127,7 +127,7 @@ def _indices(node: ast.AST) -> Iterator[ast.expr]:
 def _as_data(value: Any) -> Any:
     try:
         return None if isinstance(value, EvalFailure) else value_to_data(value)
-    except (TypeError, AttributeError):
+    except TypeError, AttributeError:
         return None
 
 

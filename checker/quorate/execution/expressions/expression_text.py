@@ -100,7 +100,7 @@ class SourcePrinter:
             captured = loop_variables(node.generators).intersection(re.findall(r"(?<![\w.])\w+", " ".join(texts)))
             inner = inner.with_names({name: f"{name}'" for name in captured})
             elements = (node.key, node.value) if isinstance(node, ast.DictComp) else (node.elt,)
-            for child in (*elements, first.target, *first.ifs, *rest):
+            for child in (*filter(None, elements), first.target, *first.ifs, *rest):
                 yield from inner._substitutions(child)
         elif isinstance(node, ast.Attribute) and _is_enum_member(node):
             # A bare NONE would be mistaken for Python's None.
@@ -159,7 +159,7 @@ def parenthesize_operand(text: str, operator: ast.AST) -> str:
     outer = _precedence(operator)
     try:
         node = ast.parse(text, mode="eval").body
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         # The text is a printed value, not Python source.
         return text
     # An expression that is already parenthesized starts after column 0.

@@ -6,7 +6,7 @@ Both are determined by running the model's actions, so they do not depend on how
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.execution.fairness_groups import groups_of_steps
 from quorate.execution.step_replay import after_receipt
@@ -16,7 +16,7 @@ from quorate.language.state import State, Transition
 from quorate.language.transform.duplicating_networks import is_duplicate_delivery
 from quorate.language.types import BagValue, NetworkType, NetworkValue, RecordValue
 
-_InTransit: TypeAlias = tuple[str, int, RecordValue]
+type _InTransit = tuple[str, int, RecordValue]
 """One copy of a message: its network variable, its position there and the message."""
 
 

@@ -65,7 +65,7 @@ def _read_quorate_meta(meta: Mapping[str, Any]) -> Any:
     if isinstance(text := meta.get("quorate"), str):
         try:
             meta = {"quorate": json.loads(text)}
-        except (RecursionError, ValueError):
+        except RecursionError, ValueError:
             raise ValueError('"quorate" in "#meta" is not valid JSON') from None
     return read_field(meta, "quorate", dict, optional=True)
 

@@ -27,7 +27,7 @@ def read_trace(path: Path, *, renames_nodes: bool = True) -> Trace:
         is_truncated = not text.strip() or error.pos >= len(text.rstrip())
         reason = "its JSON is truncated" if is_truncated else f"line {error.lineno}, column {error.colno}: {error.msg}"
         raise _invalid_trace_error(path, reason) from None
-    except (RecursionError, ValueError):
+    except RecursionError, ValueError:
         raise _invalid_trace_error(path, "its values are too large to read") from None
     try:
         return trace_from_itf(data) if is_itf(data) else trace_from_data(data, renames_nodes=renames_nodes)

@@ -8,7 +8,7 @@ requires: just-in-time linearization (Lowe, Testing for linearizability, 2017).
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from quorate.extensions.conformance import limits
 from quorate.extensions.conformance.event import Event, EventKind
@@ -17,12 +17,12 @@ from quorate.extensions.conformance.matching_steps import PackedArgs, StepEngine
 MAX_TRACKED_ORDERS = 200
 """The most configurations that the monitor tracks for overlapping calls."""
 
-CallOutcome: TypeAlias = tuple[PackedArgs, Hashable] | None
+type CallOutcome = tuple[PackedArgs, Hashable] | None
 """The arguments that the model chose for a pending call and the state directly after its step, both of which the call's
 end may report. The state is None if the end cannot report it. The outcome is None if it is known to match the end."""
-CallSet: TypeAlias = frozenset[tuple[int, CallOutcome]]
+type CallSet = frozenset[tuple[int, CallOutcome]]
 """A set of pending calls, as pairs of slot and outcome."""
-SilentStep: TypeAlias = tuple[int | None, Event, PackedArgs, Hashable]
+type SilentStep = tuple[int | None, Event, PackedArgs, Hashable]
 """A step of a pending call or hidden action: (slot, or None if hidden; event; arguments; successor)."""
 
 
@@ -67,7 +67,7 @@ class ConfigSet:
         self.configs, self.calls = configs, calls
 
 
-Position: TypeAlias = Hashable
+Position = Hashable
 """The monitor's position between two events: a `ConfigSet`, or a bare state if only one state is possible and no call
 is pending. Most programs report enough to stay in the second case."""
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.data.errors import ParameterError, UsageError, did_you_mean, join_names
 from quorate.data.lenient_parsing import match_name
@@ -14,7 +14,7 @@ from quorate.language.model import Model
 from quorate.language.parsing.values import coerce_or_keep
 from quorate.language.types import NodeType, Type
 
-ValueMap: TypeAlias = Mapping[str, Any]
+type ValueMap = Mapping[str, Any]
 
 
 class LogIdMapper:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import time
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from quorate.codegen.packing.codec import decode_at
 from quorate.codegen.packing.layout import StateLayout
@@ -22,9 +22,9 @@ from quorate.language.types import Type
 if TYPE_CHECKING:
     from quorate.extensions.conformance.matching_steps_codegen import PackedStep
 
-PackedArgs: TypeAlias = Hashable
+type PackedArgs = Hashable
 """The arguments of a step in an engine-specific encoding."""
-Matches: TypeAlias = Sequence[tuple[PackedArgs, Hashable]]
+type Matches = Sequence[tuple[PackedArgs, Hashable]]
 """Pairs of packed arguments and packed successor state."""
 
 WARMUP_SECONDS = 0.2

@@ -12,7 +12,6 @@ import functools
 import struct
 from dataclasses import replace
 from pathlib import Path
-from typing import TypeAlias
 
 from quorate.codegen.coverage import CoveragePlan
 from quorate.codegen.entry_points import ActionEmitter
@@ -35,7 +34,7 @@ from quorate.language.types import Type
 OPTIMIZE_AFTER_CALLS = 50_000
 """The number of kernel calls after which an optimized build repays its compile time."""
 
-PackedStep: TypeAlias = tuple[bytes, bytes]
+type PackedStep = tuple[bytes, bytes]
 """A pair of the action index (one word) followed by the packed arguments, and the packed successor."""
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Mapping
 from operator import getitem
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from quorate.codegen.packing.codec import decode, encode
 from quorate.codegen.packing.layout import (
@@ -52,7 +52,7 @@ class KnownBits(NamedTuple):
     is_complete: bool = False
 
 
-BitsReader: TypeAlias = Callable[[Any], KnownBits]
+type BitsReader = Callable[[Any], KnownBits]
 ANY_VALUE = KnownBits(0, 0)
 NO_KNOWN_BITS = KnownBits(0, 0, is_exact=False)
 SCALAR_TYPES = frozenset({str, int, bool, type(None)})
@@ -149,7 +149,7 @@ def _scalar_bits(kind: Type, observed: Any) -> KnownBits:
         raise NoMatchingValue
     try:
         value = kind.from_data(observed)
-    except (ModelFault, TypeError, ValueError):
+    except ModelFault, TypeError, ValueError:
         raise NoMatchingValue from None
     data = kind.to_data(value)
     # Compare the types too, because 1 == True in Python.

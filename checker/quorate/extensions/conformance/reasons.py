@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any, TypeAlias, assert_never
+from typing import Any, assert_never
 
 from quorate.data.fieldless import Fieldless
 from quorate.data.reasons.disabled_step import (
@@ -43,7 +43,7 @@ class CanceledStepObserved(Fieldless):
     """A call that is reported not to have happened, although other observations depend on its effect."""
 
 
-RejectionReason: TypeAlias = (
+type RejectionReason = (
     DisabledStep | StateDiffers | StepFails | ArgumentOutOfType | OrderConflict | CanceledStepObserved
 )
 

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.ignore_guards import replace_require
@@ -19,7 +19,7 @@ from quorate.language.types import MapValue
 
 MAX_EXPLORED_STATES = 5_000
 """The number of states, in breadth-first order, that are searched for tours."""
-CoverageGoal: TypeAlias = tuple[Any, ...]
+CoverageGoal = tuple[Any, ...]
 
 
 @dataclass(frozen=True)
@@ -144,6 +144,6 @@ def _sole_blocking_line(model: Model, action: Action, arguments: dict[str, Any],
     working = model._interpreter.begin_step(before, arguments)
     try:
         model._interpreter.call(action, working, arguments, body)
-    except (StepDisabled, Exception):  # noqa: BLE001 - something else also blocks the step
+    except StepDisabled, Exception:  # noqa: BLE001 - something else also blocks the step
         return None
     return lines[0] if len(lines) == 1 and model._interpreter.make_state(working._working) != before else None

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import TypeAlias
 
 from quorate.execution.native_run import Execution
 from quorate.extensions.conformance.configurations import (
@@ -19,7 +18,7 @@ from quorate.extensions.conformance.matching_steps import StepEngine, replay_ste
 from quorate.language.model import Model
 from quorate.language.state import Transition
 
-EventHistory: TypeAlias = Iterator[tuple[Position, Event, int | None]]
+type EventHistory = Iterator[tuple[Position, Event, int | None]]
 """Triples of preceding position, event, and slot of the returning call, most recent first."""
 
 

@@ -7,14 +7,14 @@ import enum
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.extensions.database.declarations import DatabaseTable
 from quorate.extensions.database.queries import ADVISORY_TABLE, TableQuery
 from quorate.language.declarations import Option
 from quorate.language.types import NodeValue
 
-SqlPart: TypeAlias = "str | ast.expr"
+type SqlPart = str | ast.expr
 """SQL text, or an expression whose runtime value is inserted as a literal."""
 OPERATORS: Mapping[type, str] = {
     ast.Eq: "==", ast.NotEq: "!=", ast.Lt: "<", ast.LtE: "<=", ast.Gt: ">", ast.GtE: ">=", ast.In: "IN",

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
-Json: TypeAlias = Mapping[str, Any]
-Entry: TypeAlias = tuple[Literal["span", "log", "other"], dict[str, Any]]
+type Json = Mapping[str, Any]
+type Entry = tuple[Literal["span", "log", "other"], dict[str, Any]]
 """A span or a log record as the dict that an adapter receives, or a batch of another signal, such as metrics."""
 NANOS, MICROS = 10**9, 10**6
 STATUS_CODES = {1: "OK", 2: "ERROR", "STATUS_CODE_OK": "OK", "STATUS_CODE_ERROR": "ERROR", "OK": "OK", "ERROR": "ERROR"}

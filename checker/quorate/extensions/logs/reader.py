@@ -88,7 +88,7 @@ class LogReader:
         finally:
             vars(self).update(saved)
 
-    def _read_events(self) -> Generator[LogEvent, None, None]:
+    def _read_events(self) -> Generator[LogEvent]:
         for number, text, value in self._records:
             self._reach(number)
             if value is None:

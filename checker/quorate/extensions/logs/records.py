@@ -7,7 +7,7 @@ import re
 from collections import deque
 from collections.abc import Generator, Iterable, Iterator
 from itertools import chain
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.data.errors import UsageError
 from quorate.host.input import MAX_INPUT_BYTES
@@ -27,7 +27,7 @@ LINE = re.compile(r"[^\n]*\n|[^\n]+")
 LINE_BREAK = re.compile(r"\n\s*")
 decode_json = json.JSONDecoder().raw_decode
 
-Record: TypeAlias = tuple[int, str, Any]
+type Record = tuple[int, str, Any]
 """A record's number, its text on one line, and its value: a dict, the text itself, or None if it is truncated."""
 
 
@@ -54,7 +54,7 @@ class RecordStream:
                 # Fast path for JSON Lines.
                 try:
                     value, end = decode_json(text)
-                except (ValueError, RecursionError):
+                except ValueError, RecursionError:
                     end = 0
                 if end == len(text):
                     if end > 2 * MAX_DEPTH:

@@ -100,7 +100,7 @@ class LogClock:
             if value[10:11] in ("T", " "):
                 try:
                     return self._from_datetime(datetime.fromisoformat(value))
-                except (ValueError, OverflowError, OSError):
+                except ValueError, OverflowError, OSError:
                     pass
             return self._from_number(float(value)) if NUMBER.fullmatch(value) else self._parse_text(value)
         if isinstance(value, int | float):
@@ -163,7 +163,7 @@ class LogClock:
         try:
             offset = "Z" if zone in (" UTC", " GMT") else zone.strip()
             time = int(datetime.fromisoformat(f"{date}T{parts['minute']}00{offset}").timestamp())
-        except (ValueError, OverflowError, OSError):
+        except ValueError, OverflowError, OSError:
             # For example Go's zero time.
             return None
         if not zone and (named := ZONE_NAME.match(match.string, match.end())):

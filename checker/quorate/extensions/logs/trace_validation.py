@@ -10,7 +10,6 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import chain, islice
-from typing import TypeAlias
 
 from quorate.data.errors import NothingCheckedError
 from quorate.extensions.conformance.automaton import MonitorAutomaton
@@ -47,7 +46,7 @@ class ConformingLog:
     has_backtracked: bool = False
 
 
-LogVerdict: TypeAlias = ConformingLog | ConformanceFailure
+type LogVerdict = ConformingLog | ConformanceFailure
 
 
 def validate_log(

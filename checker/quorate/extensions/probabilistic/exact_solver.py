@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from fractions import Fraction
-from typing import TypeAlias
 
 import numpy as np
 
@@ -13,7 +12,7 @@ from quorate.extensions.probabilistic.mdp import Ints, Mask, MdpScheduler, Spars
 MAX_ADDITIONS = 200_000
 """The budget of rational additions for one solution."""
 
-TransitionRow: TypeAlias = dict[int, Fraction]
+TransitionRow = dict[int, Fraction]
 """The probability of each successor state."""
 
 

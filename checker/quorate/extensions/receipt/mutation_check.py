@@ -78,7 +78,7 @@ def run_mutation_stage(
                 setup, workers=workers, max_mutants=max_mutants, tracked=unviolated(), min_seconds=MIN_SECONDS,
                 may_mutate=lambda mutant: mutant.operator not in OMITTED_OPERATORS, on_result=record, interrupted=stop,
             )  # fmt: skip
-        except (KeyboardInterrupt, UsageError):
+        except KeyboardInterrupt, UsageError:
             # `stop` ended the run, possibly while the original model was being rechecked.
             if deadline.interrupted() or not stop():
                 raise

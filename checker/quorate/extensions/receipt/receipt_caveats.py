@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
@@ -108,7 +108,7 @@ class NoContention:
     tests: tuple[str, ...]
 
 
-ReceiptCaveat: TypeAlias = (
+type ReceiptCaveat = (
     FaultNotModeled
     | NoLivenessProperty
     | LargerSizesUnchecked

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TypeAlias, assert_never
+from typing import assert_never
 
 from quorate.data.errors import join_names
 from quorate.data.fieldless import Fieldless
@@ -138,7 +138,7 @@ class UnreportedActions:
     actions: tuple[str, ...]
 
 
-ConformanceFinding: TypeAlias = (
+ConformanceFinding = (
     TestNotPassed
     | NoMonitoredTests
     | MonitoredByOtherModel
@@ -147,7 +147,7 @@ ConformanceFinding: TypeAlias = (
     | ActionsNotExercised
     | UnreportedActions
 )
-ReceiptFinding: TypeAlias = (
+type ReceiptFinding = (
     PropertyViolated
     | CheckUndecided
     | DeadActions

@@ -6,7 +6,7 @@ import functools
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from types import FunctionType
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.extensions.database.build import DeclaredDatabase
 from quorate.extensions.database.frontend.helper_inlining import runs_statements
@@ -33,9 +33,9 @@ class CallSample:
     good_step: int | None
 
 
-CallLog: TypeAlias = dict[str, list[CallSample]]
+type CallLog = dict[str, list[CallSample]]
 """Call samples by method name."""
-NativeStep: TypeAlias = tuple[State, str, Mapping[str, Any]]
+type NativeStep = tuple[State, str, Mapping[str, Any]]
 """A step as its source state, action name and arguments."""
 
 

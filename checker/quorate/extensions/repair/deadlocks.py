@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from quorate.codegen.kernel import kernel_for_build
 from quorate.compiler.build import ModelBuild
@@ -19,7 +19,7 @@ from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, default_memory_limit, run_until_stopped
 from quorate.search.options import SearchOptions
 
-DeadlockKind: TypeAlias = Literal["no step", "lock cycle"]
+type DeadlockKind = Literal["no step", "lock cycle"]
 """A state in which no step is enabled, or in which transactions wait for each other's locks."""
 
 

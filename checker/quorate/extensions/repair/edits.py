@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from types import FunctionType
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import LoadError, Span
@@ -23,7 +23,7 @@ PATH_SUFFIX = ", mended>"
 """The suffix of the synthetic file names under which edited methods are compiled."""
 DISABLE_ACTION = "require(False)"
 """The statement that disables an action."""
-EditKind: TypeAlias = Literal["before", "after", "instead", "only if", "without", "fair", "declared", "body"]
+type EditKind = Literal["before", "after", "instead", "only if", "without", "fair", "declared", "body"]
 
 
 @dataclass(frozen=True)
@@ -41,7 +41,7 @@ class Edit:
     summary: str = ""
 
 
-SwitchedEdits: TypeAlias = Sequence[tuple[int | None, Edit]]
+type SwitchedEdits = Sequence[tuple[int | None, Edit]]
 """The edits of one method, each with the switch value that activates it, or None if it is always active."""
 STANDALONE_KINDS = ("fair", "declared", "body")
 """The edit kinds that cannot be switched, so that each is compiled separately."""

@@ -11,7 +11,7 @@ from itertools import groupby, pairwise
 from operator import and_
 from pathlib import Path
 from types import TracebackType
-from typing import Self, TypeAlias
+from typing import Self
 
 from quorate.codegen.kernel import kernel_for_build
 from quorate.codegen.kernel_abi import ExpansionStop, Job
@@ -37,8 +37,8 @@ MAX_CANDIDATES = 1000
 """The upper bound of the switch variable. It is fixed so that all schemata pack their states identically."""
 MAX_EAGER_LIVENESS_STATES = 5_000
 """The state count up to which temporal properties are checked immediately instead of being deferred."""
-PackedWords: TypeAlias = tuple[int, ...]
-GoodStep: TypeAlias = tuple[PackedWords, int, PackedWords]
+type PackedWords = tuple[int, ...]
+type GoodStep = tuple[PackedWords, int, PackedWords]
 """A step that violates no property: the packed state, the action index and the packed successor."""
 
 

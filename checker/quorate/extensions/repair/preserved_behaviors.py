@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -15,9 +15,9 @@ from quorate.data.errors import Span
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.liveness.graph import TransitionGraph, packed_states
 
-ActionPairs: TypeAlias = frozenset[tuple[str, str]]
+type ActionPairs = frozenset[tuple[str, str]]
 """Pairs (a, b) of action names such that some execution takes b at some point after a."""
-PackedStateSet: TypeAlias = frozenset[bytes]
+type PackedStateSet = frozenset[bytes]
 DIGEST_BATCH_SIZE = 1 << 18
 """The number of states hashed in one NumPy operation."""
 

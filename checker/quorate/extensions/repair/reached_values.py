@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 
@@ -16,7 +16,7 @@ from quorate.language.types import MapType, NetworkType, OptionType, RecordType,
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.liveness.graph import packed_states
 
-ReachedValues: TypeAlias = frozenset[tuple[str, str]]
+type ReachedValues = frozenset[tuple[str, str]]
 """Pairs of a variable or component name, such as `busy[…]`, and a formatted value that it takes."""
 MAX_LEAF_BITS = 12
 """The width of the widest component whose values are collected."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal, TypeAlias
+from typing import TYPE_CHECKING, Any, Literal
 
 from quorate.analyses.mutation.file_change import FileChange
 from quorate.data.renderer_hook import Renderable
@@ -12,7 +12,7 @@ from quorate.data.renderer_hook import Renderable
 if TYPE_CHECKING:
     from quorate.extensions.repair.edits import Edit
 
-Tradeoff: TypeAlias = Literal[
+type Tradeoff = Literal[
     "", "happens", "waits", "misses", "fails", "keeps order", "is sent again", "is kept", "is stored",
     "lasts longer", "locks less",
 ]  # fmt: skip
@@ -21,7 +21,7 @@ lock ("waits"), updates no row ("misses") or must retry ("fails"); FIFO delivery
 sent again"); messages are retained until answered and may arrive twice ("is kept"); a durable write before the step
 ends ("is stored"); a transaction holds its locks for more statements ("lasts longer") or excludes fewer concurrent
 changes ("locks less")."""
-Rejection: TypeAlias = Literal["monitor", "remote write", "service", "bound", "text", "size", "time"]
+Rejection = Literal["monitor", "remote write", "service", "bound", "text", "size", "time"]
 """The reason why a candidate was discarded without a counterexample at the given parameters: it changes code that only
 feeds a property ("monitor"), overwrites the state of all nodes ("remote write"), disables behavior ("service"), reads
 a `Bound` or fails at a larger one ("bound"), fails as written to the file ("text"), or could not be checked ("size",

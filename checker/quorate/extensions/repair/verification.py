@@ -64,7 +64,7 @@ class Verifier:
                 result = schema.check(0, Limits())
             if result.failure is None and fails_under_loss(schema.model, self.cache_dir, self.limit):
                 result = CandidateResult(unknown="it needs every message to arrive")
-        except (UnpatchableError, LoadError, ParameterError):
+        except UnpatchableError, LoadError, ParameterError:
             result = CandidateResult(unknown="the text does not load")
         except KeyboardInterrupt:
             if not self.limit():

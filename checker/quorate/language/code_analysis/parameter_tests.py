@@ -92,7 +92,10 @@ class SilentTests:
                 return [_set_of([*inner_keys, *self.evaluate_all(filter(None, keys))]), *_derived(values)]
             case ast.SetComp(key):
                 return [_set_of(self._comprehend(node, key))]
-            case ast.DictComp(key, value):
+            case ast.DictComp(mapping, None):
+                merged = self._comprehend(node, mapping)
+                return [_set_of([key for value in merged for key in _elements(value)]), *_derived(merged)]
+            case ast.DictComp(key, ast.expr() as value):
                 return [_set_of(self._comprehend(node, key)), *_derived(self._comprehend(node, value))]
             case ast.ListComp(item) | ast.GeneratorExp(item):
                 return [tuple(self._comprehend(node, item))]
@@ -342,7 +345,7 @@ class SilentTests:
         self._reject(node, [list(value) for value in values if isinstance(value, Set | Mapping)])
 
 
-def _identity(value: Any) -> Hashable:
+def _identity(value: Any) -> object:
     """Return a key that is equal for two values only if the analysis cannot distinguish them."""
     if type(value) in (tuple, list):
         return type(value), *map(_identity, value)

@@ -11,7 +11,7 @@ import traceback
 import types
 import typing
 from collections.abc import Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.data.errors import DeclarationError, did_you_mean
 from quorate.language.source.locations import exception_span
@@ -48,7 +48,6 @@ DECORATORS = (
     "recoverable",
 )
 """The property decorators that are written without parentheses."""
-T = TypeVar("T")
 
 LTL_USAGE = {
     "always": "always(is_safe)",
@@ -133,7 +132,7 @@ def _failing_line(error: BaseException) -> str:
 class UsageHintMeta(type):
     """A metaclass that reports a constructor's TypeError as a DeclarationError with a hint, even in notebooks."""
 
-    def __call__(cls: type[T], *args: Any, **kwargs: Any) -> T:
+    def __call__[T](cls: type[T], *args: Any, **kwargs: Any) -> T:
         try:
             # mypy types `type.__call__` as returning Any.
             return type.__call__(cls, *args, **kwargs)  # type: ignore[no-any-return]

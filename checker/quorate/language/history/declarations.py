@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.data.errors import DeclarationError
 from quorate.language.declarations import Declaration
@@ -12,10 +12,8 @@ from quorate.language.networks import Network
 from quorate.language.timers import Timer
 from quorate.language.versions import OffsetVersion, Version
 
-Variable = TypeVar("Variable", bound=Declaration)
 
-
-def History(variable: Variable) -> Variable:  # noqa: N802 - it is written like the other declarations
+def History[Variable: Declaration](variable: Variable) -> Variable:  # noqa: N802 - it is written like the other declarations
     """Declare a history variable: `elected = History(Map(Server, Bool(), init=False))`.
 
     Actions update it, but only lemmas and other history updates may read it. Proofs include it. A search omits it,

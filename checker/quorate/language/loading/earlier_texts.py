@@ -120,7 +120,7 @@ def _redefine(script: ModuleType) -> dict[str, Any]:
     definitions = list(filter(_is_definition, parse_file(file).tree.body))
     try:
         exec(compile_source(ast.Module(definitions, []), file), names)
-    except (ImportError, AttributeError):
+    except ImportError, AttributeError:
         # The script uses a name that the earlier text lacks.
         return {}
     return names

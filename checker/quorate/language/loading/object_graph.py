@@ -320,6 +320,6 @@ def _without_comments(lines: tuple[str, ...]) -> str:
                 pending.clear()
             elif token.type not in skipped:
                 pending.append(token)
-    except (tokenize.TokenError, SyntaxError):
+    except tokenize.TokenError, SyntaxError:
         raise UndescribableError("a file was edited after it was loaded") from None
     return ascii(statements)

@@ -8,13 +8,13 @@ import inspect
 import sys
 import typing
 from collections.abc import Mapping
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from quorate.data.errors import Span
 from quorate.language.type_forms.annotation_forms import plain_annotation
 from quorate.language.types import MapType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 
-Cell: TypeAlias = tuple[str | None, ...]
+type Cell = tuple[str | None, ...]
 """The name of a variable, followed by field names, and by None for each subscript."""
 
 IMMUTABLE_COLLECTIONS = (tuple, frozenset)

@@ -192,6 +192,6 @@ def _name_uses(body: Iterable[ast.AST], bound: frozenset[str] = frozenset()) -> 
                 targets = (child for part in node.generators for child in ast.walk(part.target))
                 scope = bound | {child.id for child in targets if isinstance(child, ast.Name)}
                 elements = [node.key, node.value] if isinstance(node, ast.DictComp) else [node.elt]
-                yield from _name_uses([*node.generators, *elements], scope)
+                yield from _name_uses([*node.generators, *filter(None, elements)], scope)
             case _:
                 yield from _name_uses(ast.iter_child_nodes(node), bound)

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Literal, TypeAlias, assert_never
+from typing import Any, Literal, assert_never
 
-Predicate: TypeAlias = Callable[..., bool]
-Connective: TypeAlias = Literal["not", "and", "or", "implies"]
-Operator: TypeAlias = Literal["is", Connective, "until", "always", "eventually"]
-Truth: TypeAlias = "bool | None"
+type Predicate = Callable[..., bool]
+type Connective = Literal["not", "and", "or", "implies"]
+type Operator = Literal["is", Connective, "until", "always", "eventually"]
+type Truth = bool | None
 """A value of Kleene's three-valued logic. None means unknown."""
 
 

@@ -9,13 +9,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.data.errors import LoadError
 from quorate.host.step_polling import POLLS_IN_STEP
 from quorate.language.types import ModelFault
 
-T = TypeVar("T")
 MAX_RUNS = 10_000
 FEWER_PICKS = (
     "make the pick an argument of the action; if the order does not matter, "
@@ -111,7 +110,7 @@ ACTIVE_RUN: ContextVar[PickRun | None] = ContextVar("pick_run", default=None)
 """None in code that compiles, which can share instrumented helpers with code that picks."""
 
 
-def run_on_tape(tape: PickTape | None, function: Callable[..., T], /, *arguments: Any, **keywords: Any) -> T:
+def run_on_tape[T](tape: PickTape | None, function: Callable[..., T], /, *arguments: Any, **keywords: Any) -> T:
     POLLS_IN_STEP.set(0)
     token = ACTIVE_RUN.set(PickRun(tape))
     try:

@@ -20,7 +20,7 @@ def parse_source(source: str | bytes, path: str) -> ast.Module:
     """Parse source code. Raises SyntaxError if it is invalid or nested too deeply."""
     try:
         return ast.parse(source, path)
-    except (RecursionError, MemoryError):
+    except RecursionError, MemoryError:
         raise SyntaxError("it is nested too deeply", (path, 1, 1, None)) from None
 
 

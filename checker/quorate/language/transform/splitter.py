@@ -9,11 +9,10 @@ from __future__ import annotations
 import ast
 import dataclasses
 from abc import ABC, abstractmethod
-from typing import ClassVar, NamedTuple, TypeVar
+from typing import ClassVar, NamedTuple
 
 from quorate.language.transform.continuations import Continuation
 
-Node = TypeVar("Node", bound=ast.AST)
 Jump = ast.Return | ast.Break | ast.Continue
 
 
@@ -119,7 +118,7 @@ class MethodSplitter(ABC):
         return branch
 
 
-def source_node(node: Node) -> Node:
+def source_node[Node: ast.AST](node: Node) -> Node:
     """Return the AST node in the user's model from which a generated node was derived."""
     return getattr(node, "made_from", node)
 

@@ -16,9 +16,9 @@ import ast
 import copy
 import keyword
 from collections.abc import Mapping, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
-Part: TypeAlias = ast.expr | str | int | list[ast.stmt] | tuple[str, ...] | dict[str, ast.expr]
+type Part = ast.expr | str | int | list[ast.stmt] | tuple[str, ...] | dict[str, ast.expr]
 
 _IDENTIFIER_FIELDS: dict[type, str] = {
     ast.Attribute: "attr",

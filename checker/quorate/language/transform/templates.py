@@ -17,12 +17,12 @@ import copy
 import functools
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.language.source.parse_cache import find_function_def
 from quorate.language.transform.substitution import Part, TemplateError, placeholders, substitute
 
-Block: TypeAlias = Callable[[], None]
+type Block = Callable[[], None]
 """The annotation of a statement placeholder, which a template body writes as `BODY()`."""
 
 

@@ -8,11 +8,10 @@ from __future__ import annotations
 import ast
 import textwrap
 from collections.abc import Mapping
-from typing import TypeAlias
 
 from quorate.language.transform.substitution import substitute
 
-Part: TypeAlias = "ast.expr | list[ast.stmt]"
+type Part = ast.expr | list[ast.stmt]
 
 
 def parse_statements(source: str, origin: ast.AST, parts: Mapping[str, Part] | None = None) -> list[ast.stmt]:

@@ -88,7 +88,7 @@ def _constructor_calls(node: ast.expr) -> Iterator[ast.Call]:
             parts = [*arguments, *(keyword.value for keyword in keywords)]
         case ast.List(parts) | ast.Tuple(parts) | ast.Dict(_, parts) | ast.Call(ast.Attribute(_, "fromkeys"), parts):
             pass
-        case ast.DictComp(_, value):
+        case ast.DictComp(_, ast.expr() as value):
             parts = [value]
     for part in parts:
         yield from _constructor_calls(part)
@@ -121,7 +121,7 @@ def _uniform_forms(node: ast.expr) -> Iterator[ast.expr]:
         case ast.Call(ast.Attribute(ast.Name("dict"), "fromkeys"), [ast.Name(), *values], []):
             if all(_is_independent(value, None) for value in values):
                 yield node
-        case ast.DictComp(ast.Name(key), value, [ast.comprehension(ast.Name(target), ast.Name(), [])]):
+        case ast.DictComp(ast.Name(key), ast.expr() as value, [ast.comprehension(ast.Name(target), ast.Name(), [])]):
             if key == target and _is_independent(value, key):
                 yield node
         case ast.Call(ast.Name(callee), _, keywords) if callee[0].isupper():

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any, NamedTuple, TypeAlias, assert_never
+from typing import Any, NamedTuple, assert_never
 
 from quorate.data.errors import InternalError
 from quorate.language.properties.ltl import Formula
 
-NnfFormula: TypeAlias = tuple[Any, ...]
+type NnfFormula = tuple[Any, ...]
 """An LTL formula in negation normal form: `("state", index, value)` for a literal, which requires an atom to have a
 value; "true"; "false"; or "and", "or", "until" or "release" with two operands."""
 TRUE, FALSE = ("true",), ("false",)

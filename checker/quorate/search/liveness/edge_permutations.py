@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -18,7 +17,7 @@ from quorate.language.types import NodeType
 from quorate.search.liveness.edges_codegen import LabelRange
 from quorate.search.symmetry.permutations import transposed_ranks
 
-SwapTable: TypeAlias = NDArray[np.intp]
+type SwapTable = NDArray[np.intp]
 """Row p maps each label or group to its image when the nodes at the positions p and p + 1 are swapped."""
 
 

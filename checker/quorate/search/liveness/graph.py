@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -24,11 +24,11 @@ from quorate.search.liveness.edges_codegen import NO_TARGET, POSTPONED_BIT, Edge
 from quorate.search.liveness.graph_codegen import EXCLUDED, NO_EDGE, FairnessGoal, GraphKernel, StateMark
 from quorate.search.liveness.sent_messages import sent_messages
 
-ByteArray: TypeAlias = NDArray[np.uint8]
-StateIds: TypeAlias = NDArray[np.uint32]
-StateMask: TypeAlias = NDArray[np.bool_]
+type ByteArray = NDArray[np.uint8]
+type StateIds = NDArray[np.uint32]
+type StateMask = NDArray[np.bool_]
 """A set of states, as one Boolean per state."""
-AcceptanceBits: TypeAlias = NDArray[np.uint16]
+type AcceptanceBits = NDArray[np.uint16]
 """For each state, a bit mask of the Büchi acceptance sets that contain it."""
 
 MAX_STATES_UNOPTIMIZED = 150_000

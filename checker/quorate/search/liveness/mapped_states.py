@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Callable
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -18,7 +18,7 @@ from quorate.data.errors import Span
 from quorate.language.model import Model
 from quorate.language.types import Type
 
-PackedStates: TypeAlias = NDArray[np.uint64]
+type PackedStates = NDArray[np.uint64]
 """Packed states, one row of 64-bit words each."""
 STATES_PER_CHUNK = 1 << 14
 

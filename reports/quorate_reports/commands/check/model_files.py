@@ -50,7 +50,7 @@ def _parse_module(file: Path) -> list[ast.AST] | None:
         return None
     try:
         return list(_module_level_nodes(ast.parse(source)))
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except SyntaxError, ValueError, RecursionError, MemoryError:
         # With null bytes, the file may be a model that was saved as UTF-16.
         return None if b"\0" in source else _Outline.recover(source.decode("utf-8-sig", "replace"))
 
@@ -163,7 +163,7 @@ def _is_shipped_model(path: tuple[str, ...]) -> bool:
     for length in range(1, len(path)):
         try:
             value: object = reduce(getattr, path[length:], importlib.import_module(".".join(path[:length])))
-        except (ImportError, AttributeError):
+        except ImportError, AttributeError:
             continue
         return isinstance(value, type) and issubclass(value, Model)
     return False

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal, TypeAlias, get_args
+from typing import Literal, get_args
 
 from quorate.data.results import Strategy
 from quorate.language.loading.fault_budgets import FaultBudgets
@@ -25,7 +25,7 @@ from quorate_reports.cli.options import (
     variadic_argument,
 )
 
-CheckFormat: TypeAlias = Literal["text", "json", "junit", "github"]
+CheckFormat = Literal["text", "json", "junit", "github"]
 
 
 @dataclass(frozen=True)

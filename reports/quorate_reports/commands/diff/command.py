@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from pathlib import Path
-from typing import TypeAlias
 
 import quorate
 from quorate.compiler.build import ModelBuild
@@ -23,7 +22,7 @@ from quorate_reports.text.console import TextPage
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import verdict_style
 
-VerdictChanges: TypeAlias = Mapping[str, tuple[str, str]]
+type VerdictChanges = Mapping[str, tuple[str, str]]
 """The old and new verdict names, keyed by property name."""
 
 

@@ -9,20 +9,18 @@ import threading
 import time
 from collections.abc import Callable
 from multiprocessing.connection import Connection
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from quorate.data.errors import InternalError, QuorateError
 from quorate.host import processes
 from quorate.host.supervision import NO_MESSAGE, ChildExitedError, SupervisedChild, receive_requests, report_ready
 
-Request = TypeVar("Request")
-Response = TypeVar("Response")
 MAX_REQUEST_BYTES = 2 * 10**9
 """The additional memory that one request may use."""
 POLL_SECONDS = 0.05
 
 
-class LimitedWorker(Generic[Request, Response]):
+class LimitedWorker[Request, Response]:
     """A subprocess that calls `handler` on one request at a time. Each call may use `seconds` of CPU time, and may stay
     blocked (on a lock, for example) for equally long."""
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 
 from quorate.analyses.suite.config import read_toml, require_list
 from quorate.analyses.suite.config_schema import format_parameter
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 TOP_LEVEL_KEYS = ("parameters", "at_most", "survivor")
 ENTRY_KEYS = ("method", "was", "now", "why")
-MutantKey: TypeAlias = tuple[str, str, str]
+type MutantKey = tuple[str, str, str]
 """A mutant's method name, removed lines and added lines, without indentation."""
 
 

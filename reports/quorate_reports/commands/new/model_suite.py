@@ -65,7 +65,7 @@ class SuiteDraft:
         for name, value in _nearby_sizes(self.model()):
             try:
                 result = self._check_nearby(ModelBuild(self.model(**{name: value})), prefers_covering=prefers_covering)
-            except (ParameterError, LoadError):
+            except ParameterError, LoadError:
                 # The model does not exist at this size.
                 continue
             if result.exit_code == Exit.HOLDS:

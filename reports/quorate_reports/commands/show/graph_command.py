@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Literal, TypeAlias, assert_never, get_args
+from typing import TYPE_CHECKING, Literal, assert_never, get_args
 
 from quorate.analyses.show.results import StateGraph
 from quorate.analyses.show.state_graph import DEFAULT_MAX_STATES, state_graph
@@ -37,7 +37,7 @@ MAX_NODES = 200
 """The default of `--max-nodes`; a drawing with more nodes is unreadable."""
 
 DRAWING_FORMATS = ("svg", "png", "dot")
-GraphFormat: TypeAlias = Literal["text", "json", "svg", "png", "dot", "graphml"]
+GraphFormat = Literal["text", "json", "svg", "png", "dot", "graphml"]
 GRAPH_FORMATS: tuple[GraphFormat, ...] = get_args(GraphFormat)
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass, fields
 from pathlib import Path
-from typing import TypeVar
 
 from quorate.data.errors import UsageError
 from quorate.host.input import is_piped, read_input_bytes
@@ -16,7 +15,6 @@ from quorate_reports.text.console import OutputError
 
 TRACE, GRAPH = "traces", "state graphs"
 """Help headings of the options that apply only to traces, or only to state graphs."""
-Format = TypeVar("Format", bound=str)
 """A `Literal` type of supported output formats."""
 SHOW_FORMATS = ("text", "json", "svg", "png", "html", "dot", "mermaid", "itf", "apalache", "sql", "graphml", "schema")
 
@@ -104,7 +102,7 @@ def reject_option_group(options: ShowOptions, group: str) -> None:
             raise UsageError(f"{field.metadata['flags'][0]} applies only to {group}", hint="see `quorate show --help`")
 
 
-def resolve_format(options: ShowOptions, supported: tuple[Format, ...]) -> Format:
+def resolve_format[Format: str](options: ShowOptions, supported: tuple[Format, ...]) -> Format:
     """Return `--format`, or infer the format from the suffix of `--out`. Raises UsageError if it is unsupported."""
     out, requested = options.out, options.format
     if requested is None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, Literal, TypeAlias, assert_never, get_args
+from typing import Any, Literal, assert_never, get_args
 
 from quorate.data.errors import QuorateError, UsageError
 from quorate.data.reasons.rerun import NotALasso
@@ -38,8 +38,8 @@ from quorate_reports.text.values import printable
 from quorate_reports.text.view import StateView
 from quorate_reports.text.wording import failure_label
 
-ExportFormat: TypeAlias = Literal["json", "itf", "apalache", "mermaid", "svg", "png", "html"]
-TraceFormat: TypeAlias = Literal["text", "json", "svg", "png", "html", "dot", "mermaid", "itf", "apalache", "sql"]
+type ExportFormat = Literal["json", "itf", "apalache", "mermaid", "svg", "png", "html"]
+TraceFormat = Literal["text", "json", "svg", "png", "html", "dot", "mermaid", "itf", "apalache", "sql"]
 TRACE_FORMATS: tuple[TraceFormat, ...] = get_args(TraceFormat)
 
 

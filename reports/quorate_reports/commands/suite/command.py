@@ -7,7 +7,7 @@ from collections.abc import Callable
 from contextlib import closing, nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Literal, TypeAlias, assert_never
+from typing import Literal, assert_never
 
 from quorate.analyses.suite.run import run_suite
 from quorate.data.nouns import pluralize
@@ -30,7 +30,7 @@ from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.formats.github import pull_request_base, suspend_workflow_commands
 from quorate_reports.text.console import TextPage
 
-SuiteFormat: TypeAlias = Literal["text", "json", "junit", "github", "markdown"]
+SuiteFormat = Literal["text", "json", "junit", "github", "markdown"]
 
 
 @dataclass(frozen=True)

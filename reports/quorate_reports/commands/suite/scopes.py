@@ -7,15 +7,14 @@ network option that it omits is as declared, and a fault that it omits was not i
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TypeAlias
 
 from quorate.analyses.suite.claim import ParameterValue
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.data.errors import join_names
 from quorate_reports.text.proof_scope import counted_nodes
 
-Configuration: TypeAlias = Mapping[str, ParameterValue]
-Grid: TypeAlias = dict[str, frozenset[ParameterValue]]
+type Configuration = Mapping[str, ParameterValue]
+type Grid = dict[str, frozenset[ParameterValue]]
 """The configurations with every combination of these parameter values."""
 MAX_PHRASE_WIDTH = 64
 AS_DECLARED = "as declared"

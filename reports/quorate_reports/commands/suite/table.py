@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from quorate.analyses.suite.config_schema import SAMPLED
 from quorate.analyses.suite.outcome import CheckOutcome
@@ -22,8 +22,8 @@ from quorate_reports.text.styled import Segment
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_assumptions, format_duration, format_z3_result, verdict_style
 
-TableRow: TypeAlias = Sequence[Segment]
-RowGroup: TypeAlias = tuple[TableRow, Sequence[TableRow]]
+type TableRow = Sequence[Segment]
+type RowGroup = tuple[TableRow, Sequence[TableRow]]
 """A full-width heading, omitted if empty, and the rows below it."""
 BOUNDED_LABEL, VACUOUS_LABEL = "holds*", "cannot fail"
 MAX_SUMMARY_WIDTH = 120

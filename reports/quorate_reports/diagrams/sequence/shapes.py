@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from math import ceil
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from quorate_reports.diagrams.text_spans import escape_html
 from quorate_reports.text.columns import text_width
@@ -57,7 +57,7 @@ class Stroke(NamedTuple):
         return f'<path class="{self.css}" d="M{self.x:.0f} {self.y:.0f} {self.moves}"/>'
 
 
-Shape: TypeAlias = Text | Rect | Stroke
+type Shape = Text | Rect | Stroke
 
 
 @dataclass(frozen=True)

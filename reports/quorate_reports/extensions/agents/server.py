@@ -7,7 +7,7 @@ import functools
 import itertools
 from collections.abc import Awaitable, Callable
 from pathlib import Path
-from typing import Any, Literal, TypeAlias, get_args
+from typing import Any, Literal, get_args
 
 from mcp.server.mcpserver import Context, MCPServer
 from mcp.types import CallToolResult, InputRequiredResult, ToolAnnotations
@@ -24,9 +24,9 @@ INSTRUCTIONS = """\
 Quorate is a model checker. It explores every interleaving of a design, written as a small Python class, and returns a
 shortest counterexample if a property is violated. Start with new_model and check, and fix any violation. Then call
 receipt to rule out a vacuous pass, and include its report with your change. Every result suggests a next step."""
-HelpTopic: TypeAlias = Literal["example", "types", "messages", "rest"]
+HelpTopic = Literal["example", "types", "messages", "rest"]
 """The sections of `language.md`, in order."""
-Tool: TypeAlias = Callable[..., Awaitable[ToolAnswer]]
+Tool = Callable[..., Awaitable[ToolAnswer]]
 REPAIR_HINT = "fix the model, by hand or from a proposal of the mend tool, then run check again"
 PROGRESS_INTERVAL_SECONDS = 2
 READ_ONLY = ToolAnnotations(read_only_hint=True, destructive_hint=False, open_world_hint=False)

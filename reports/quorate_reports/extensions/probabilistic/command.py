@@ -147,7 +147,7 @@ def load_measured_rates(path: Path, model: Model) -> dict[str, float]:
     try:
         seen = json.loads(read_input_text(path))["seen"]
         seconds = {name: stats["seconds"] for name, stats in seen.items()}
-    except (ValueError, TypeError, KeyError, AttributeError):
+    except ValueError, TypeError, KeyError, AttributeError:
         hint = f"quorate check-log ADAPTER LOG --format json > {shell.quote(str(path))}"
         raise UsageError(f"{path} is not a check-log report with step durations", hint=hint) from None
     missing = [act.name for act in model._meta.actions if act.kind != "init" and not seconds.get(act.name)]

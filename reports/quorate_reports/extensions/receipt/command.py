@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Literal, TypeAlias, assert_never
+from typing import Any, Literal, assert_never
 
 from quorate.analyses.mutation.checks import CheckSetup
 from quorate.analyses.prove.defaults import free_parameters
@@ -47,7 +47,7 @@ from quorate_reports.extensions.receipt.verify import (
 from quorate_reports.text.console import TextPage
 
 RECEIPT_FILE = "receipt.json"
-ReceiptFormat: TypeAlias = Literal["text", "markdown", "json"]
+ReceiptFormat = Literal["text", "markdown", "json"]
 
 
 @dataclass(frozen=True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from quorate.analyses.mutation.mutants import Mutant
 from quorate.data.errors import join_names
@@ -29,7 +29,7 @@ from quorate_reports.text.proof_scope import format_scope
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_assumptions
 
-ReceiptTopic: TypeAlias = Literal["design", "teeth", "code"]
+type ReceiptTopic = Literal["design", "teeth", "code"]
 MUTATION_FINDINGS = (TrueByDefinition, KillsNoMutants, MutationTimedOut)
 MAX_SNIPPET_LENGTH = 60
 """The maximum number of characters of model source that a row quotes."""

@@ -46,7 +46,7 @@ def read_receipt(path: Path) -> Mapping[str, Any]:
     """Load a receipt from a JSON file. Raise UsageError if the file is not a receipt."""
     try:
         data = json.loads(read_input_text(path))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         data = None
     version = data.get("format") if isinstance(data, dict) else None
     if isinstance(version, int) and version > FORMAT_VERSION:

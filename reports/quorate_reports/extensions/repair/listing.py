@@ -99,9 +99,9 @@ class RepairStore:
             repairs = [[RepairedFile(**file) for file in files] for files in data["repairs"]]
             listing = Listing(data["command"], data["problem"], dict(data["sources"]), repairs)
             is_valid = data["format"] == LISTING_FORMAT
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             return None
-        except (OSError, ValueError, TypeError, KeyError):
+        except OSError, ValueError, TypeError, KeyError:
             is_valid = False
         if not is_valid:
             raise UsageError(f"the list of repairs in {self.path} cannot be read", hint=hint)

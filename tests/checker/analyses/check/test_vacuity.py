@@ -74,7 +74,7 @@ def is_valid_by_brute_force(text, states, top):
     holds = eval(f"lambda {', '.join(states)}: {text}")
     try:
         return all(itertools.starmap(holds, itertools.product(all_states, repeat=len(states))))
-    except (IndexError, ZeroDivisionError):
+    except IndexError, ZeroDivisionError:
         return False
 
 

@@ -1,6 +1,5 @@
 """Quotes, `Final`, `NewType` and aliases do not change the type of a field. Release 1.3.0 refused these spellings."""
 
-
 import pytest
 
 from quorate.data.errors import LoadError

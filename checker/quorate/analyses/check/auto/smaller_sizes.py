@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.analyses.check.auto.related_models import replay_as_declared, replay_lasso_as_declared
 from quorate.analyses.check.auto.side_engine import SideEngine
@@ -34,7 +34,7 @@ BUDGET_GROWTH = 4
 MAX_REPORTED_SIZES = 2
 KINDS_WITHOUT_LASSOS = ("recoverable", "refines")
 
-Size: TypeAlias = Mapping[str, int]
+type Size = Mapping[str, int]
 """The parameters that are below their declared values."""
 
 
@@ -141,7 +141,7 @@ class SmallerSizesEngine(SideEngine):
             if tries_liveness and not self._search_properties(size, build, selected):
                 self._too_little_for_liveness = self._order.budget
             return is_done
-        except (LoadError, ParameterError, UsageError):
+        except LoadError, ParameterError, UsageError:
             # The declarations rule this size out.
             return True
 

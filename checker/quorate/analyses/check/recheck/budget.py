@@ -57,7 +57,7 @@ class RecheckBudget:
         self.require(0)
         try:
             self.deadline.check()
-        except (DeadlineExceeded, KeyboardInterrupt):
+        except DeadlineExceeded, KeyboardInterrupt:
             self.is_cut_short = True
             raise OutOfWork from None
 

@@ -56,7 +56,7 @@ def recheck(
             if run.confirm_safety():
                 run.confirm_liveness()
                 is_complete = True
-    except (OutOfWork, NoInitialStates):
+    except OutOfWork, NoInitialStates:
         pass
     except DeadlineExceeded:
         budget.is_cut_short = True

@@ -6,11 +6,11 @@ import functools
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.data.errors import LoadError
 
-TlaValue: TypeAlias = "bool | int | str | tuple[TlaValue, ...] | frozenset[TlaValue] | TlaFunction"
+type TlaValue = bool | int | str | tuple[TlaValue, ...] | frozenset[TlaValue] | TlaFunction
 """A TLA+ value. Strings and model values are both `str`, since TLC never compares the two. Sequences are tuples."""
 
 TOKEN = re.compile(r'\s*("(?:[^"\\]|\\.)*"|<<|>>|\|->|:>|@@|\.\.|-?\d+(?!\w)|\w+|[{}\[\](),])')

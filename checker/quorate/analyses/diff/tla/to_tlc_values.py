@@ -6,14 +6,14 @@ import enum
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.analyses.diff.tla.tlc_values import TlaFunction
 from quorate.data.errors import UsageError
 from quorate.language.state import value_to_data
 from quorate.language.types import Compound, NodeValue
 
-Term: TypeAlias = "bool | int | str | tuple[Term, ...] | frozenset[Term] | TlaFunction | TlaBag | TlaRecord | None"
+type Term = bool | int | str | tuple[Term, ...] | frozenset[Term] | TlaFunction | TlaBag | TlaRecord | None
 
 
 @dataclass(frozen=True)

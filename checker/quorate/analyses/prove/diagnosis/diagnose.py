@@ -44,7 +44,7 @@ def diagnose(
     try:
         for goal, failure in _ObligationSearch(failed, sizes, deadline, log).failures():
             failures.setdefault(goal, []).append(failure)
-    except (DeadlineExceeded, KeyboardInterrupt):
+    except DeadlineExceeded, KeyboardInterrupt:
         is_complete = False
     log("searching for reachable states that violate the failed lemmas")
     violations = sizes.find_violations({goal: _instances_with_cti(found) for goal, found in failures.items()})

@@ -7,7 +7,6 @@ CTI. The search branches on the state with the fewest differences instead of enu
 from __future__ import annotations
 
 from collections.abc import Container, Iterator
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -20,9 +19,8 @@ NEAREST_ROWS = 100
 """The number of reachable rows closest to the CTI (in Hamming distance) that a search starts with."""
 MAX_CTI_ROWS = 24
 MAX_LITERALS = 5
-AtomMask: TypeAlias = int
+type AtomMask = int
 """A set of usable atoms as a bit mask. The lowest bit is the most readable atom."""
-
 
 
 class ClauseFinder:

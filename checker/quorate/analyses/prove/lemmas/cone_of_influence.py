@@ -5,13 +5,13 @@ After Schultz et al., "Scalable, interpretable distributed protocol verification
 
 from __future__ import annotations
 
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes
 from quorate.language.types import MapType, UnionType
 
-VariableRead: TypeAlias = tuple[int, str]
+VariableRead = tuple[int, str]
 """The index of a state variable, with a message type name for a network and "" otherwise."""
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import Any, TypeAlias
+from typing import Any
 
 import z3
 
@@ -22,9 +22,9 @@ from quorate.smt.statements import evaluate_property
 from quorate.smt.terms import BoolTerm, and_, implies, not_, to_z3_bool
 from quorate.smt.values import CannotEncode
 
-Claim: TypeAlias = int | Clause
+type Claim = int | Clause
 """A model property, given by its index, or a clause."""
-Assignment: TypeAlias = Mapping[str, int]
+type Assignment = Mapping[str, int]
 """The rank of each bound variable's value within its type."""
 BEFORE, AFTER = 0, 1
 

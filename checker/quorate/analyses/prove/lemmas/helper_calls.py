@@ -46,7 +46,7 @@ def _call_signatures(model: Model) -> Iterator[tuple[str, tuple[Type, ...]]]:
     for owner in user_classes(type(model)):
         try:
             tree = ast.parse(textwrap.dedent(inspect.getsource(owner)))
-        except (OSError, TypeError, SyntaxError):
+        except OSError, TypeError, SyntaxError:
             # A generated class has no source. Skipping it only loses candidate atoms.
             continue
         for node in ast.walk(tree):

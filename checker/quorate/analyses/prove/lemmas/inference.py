@@ -6,7 +6,6 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import TypeAlias
 
 from quorate.analyses.prove.cti import replay_trace
 from quorate.analyses.prove.lemmas.clause_search import ClauseSearch
@@ -33,7 +32,7 @@ from quorate.data.results import FoundLemma
 from quorate.host.deadline import DeadlineExceeded
 from quorate.language.properties.base import Property
 
-Schedule: TypeAlias = Iterator[tuple[list[StateSample], Vocabulary, bool]]
+type Schedule = Iterator[tuple[list[StateSample], Vocabulary, bool]]
 EXPLANATION_SECONDS = 6.0
 """The work for explaining a failure, after the search has used up its budget."""
 
@@ -75,7 +74,7 @@ class LemmaInference:
             self._search()
         except SearchStalled:
             self.failure = LemmasStalled()
-        except (BudgetExhausted, DeadlineExceeded, KeyboardInterrupt):
+        except BudgetExhausted, DeadlineExceeded, KeyboardInterrupt:
             self.failure = LemmasTimedOut()
         except LoadError:
             # Some models that z3 can prove cannot be sampled, because their states cannot be packed.
@@ -101,7 +100,7 @@ class LemmaInference:
                 reachable = self.spaces.reachable(larger, self.budget.deadline.remaining, MAX_STATES)
                 if reachable.first_violated([goal.name for goal in self.goals]) is not None:
                     yield name
-            except (LoadError, ParameterError):
+            except LoadError, ParameterError:
                 yield name
 
     def _search(self) -> None:

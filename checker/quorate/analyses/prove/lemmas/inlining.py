@@ -6,13 +6,12 @@ import ast
 import copy
 import types
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.compiler.source import SourceFunction
 from quorate.language.model import Model
 from quorate.language.transform.text_templates import replace_variables
 
-Part = TypeVar("Part", bound=ast.AST)
 MAX_INLINE_DEPTH = 4
 """Helper calls that nest more deeply are left as calls."""
 
@@ -23,7 +22,7 @@ class HelperInliner:
     def __init__(self, model: Model, parse: Callable[[Any], SourceFunction | None]) -> None:
         self.model, self.parse = model, parse
 
-    def inline(self, node: Part, self_name: str, depth: int = 0) -> Part:
+    def inline[Part: ast.AST](self, node: Part, self_name: str, depth: int = 0) -> Part:
         """Return a copy of `node` with helper calls inlined where possible. `self_name` is the model's variable."""
         inlined: Part = _InlineCallTransformer(self, self_name, depth).visit(copy.deepcopy(node))
         return inlined

@@ -6,7 +6,7 @@ from __future__ import annotations
 import ctypes
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -26,7 +26,7 @@ from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.expander import Expander
 from quorate.search.visited_set import VisitedSet, compile_visited_set
 
-PackedStates: TypeAlias = NDArray[np.uint64]
+type PackedStates = NDArray[np.uint64]
 MAX_STATES, MAX_STATES_LARGER = 300_000, 30_000
 MAX_SIZES = 5
 BEAM_RUNS, BEAM_SIZE, BEAM_DEPTH = 6, 48, 150
@@ -149,7 +149,7 @@ def _can_sample(instance: ModelBuild) -> bool:
     try:
         instance.system(())
         return bool(instance.model._interpreter.initial_states())
-    except (LoadError, ParameterError):
+    except LoadError, ParameterError:
         return False
 
 

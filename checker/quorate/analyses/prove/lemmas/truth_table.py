@@ -6,7 +6,6 @@ import ctypes
 import math
 from collections.abc import Collection, Sequence
 from dataclasses import replace
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -24,8 +23,8 @@ MAX_TABLE_STATES, MAX_TABLE_VALUES = 20_000, 12_000_000
 """Limits on the states and truth values per table. Truncation is sound because every lemma is proved later."""
 MAX_SAMPLED_ROWS = 12_000
 """The number of rows drawn from the table of one instance size."""
-TruthArray: TypeAlias = NDArray[np.uint8]
-Assignments: TypeAlias = NDArray[np.int64]
+type TruthArray = NDArray[np.uint8]
+type Assignments = NDArray[np.int64]
 """A matrix with one row per assignment and one column per bound variable, holding the ranks of the values."""
 
 

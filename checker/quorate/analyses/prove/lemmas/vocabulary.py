@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.analyses.prove.lemmas.bound_variables import BoundVariables, enum_globals
 from quorate.analyses.prove.lemmas.type_atoms import BOUND_VARIABLE, Atom, AtomGenerator, rename_variables
@@ -25,9 +25,9 @@ from quorate.language.types import Type
 
 MAX_TYPE_ATOMS = 400
 """The maximum number of type-derived atoms. If there are more, the most readable are kept."""
-Literal: TypeAlias = tuple[int, bool]
+Literal = tuple[int, bool]
 """The index of an atom and its polarity (False means negated)."""
-Clause: TypeAlias = tuple[Literal, ...]
+Clause = tuple[Literal, ...]
 """A disjunction of literals, universally quantified over its bound variables."""
 LEMMA_IMPORTS = "from quorate import invariant\n\n\n"
 

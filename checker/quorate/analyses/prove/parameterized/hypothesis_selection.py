@@ -6,7 +6,6 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import TypeVar
 
 import z3
 
@@ -20,7 +19,6 @@ from quorate.smt.statements import SymbolicStep, evaluate_property
 from quorate.smt.terms import and_, implies, not_, or_, to_z3_bool
 from quorate.smt.values import CannotEncode
 
-T = TypeVar("T")
 SELECTION_RLIMIT = 10_000_000
 """The z3 resource limit (`rlimit`) for one query."""
 MAX_ENCODING_TERMS = 400_000
@@ -93,7 +91,7 @@ class HypothesisSelector:
         return tuple(core) if status == z3.unsat else None
 
 
-def _encode_briefly(encode: Callable[[], T]) -> T | None:
+def _encode_briefly[T](encode: Callable[[], T]) -> T | None:
     """Return an encoding, or None if there is none within `MAX_ENCODING_TERMS`. Selection is only an aid to z3."""
     with suppress(LoadError, CannotEncode, WorkLimitExceeded), WorkLimit(MAX_ENCODING_TERMS).activate():
         return encode()

@@ -83,7 +83,7 @@ def _passes_interpreted_search(model: Model, names: Collection[str], interrupted
         return False
     try:
         space = InterpretedSearch(model, MAX_INTERPRETED_STEPS // max(1, choices), interrupted).explore_all()
-    except (TooManyStatesError, LoadError, KeyboardInterrupt):
+    except TooManyStatesError, LoadError, KeyboardInterrupt:
         return False
     violated = itertools.chain(*space.violates.values(), *(step.violates for step in space.edges))
     return not space.faults and not any(name in names for name in violated)

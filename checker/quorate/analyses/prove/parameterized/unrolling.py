@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TypeVar
 
 import z3
 
@@ -18,10 +17,8 @@ from quorate.smt.values import CannotEncode
 MAX_UNROLLED = 6
 """The length of the longest sequence that is unrolled. A formula may double with each iteration."""
 
-T = TypeVar("T")
 
-
-def with_unrolling(encode: Callable[[bool], T], is_exact: Callable[[T], bool] = lambda result: True) -> T:
+def with_unrolling[T](encode: Callable[[bool], T], is_exact: Callable[[T], bool] = lambda result: True) -> T:
     """Return `encode(False)`. If that is refused or inexact, try `encode(True)`, which unrolls."""
     try:
         quantified = encode(False)

@@ -6,14 +6,14 @@ import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any
 
 import z3
 
 from quorate.smt.terms import BoolTerm, and_, bool_ite, implies, to_z3_bool
 from quorate.smt.values import Maybe
 
-Value: TypeAlias = Any
+Value = Any
 
 
 @dataclass(frozen=True)

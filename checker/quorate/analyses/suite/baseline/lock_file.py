@@ -96,7 +96,7 @@ def parse_baseline(text: str, path: Path) -> Baseline:
         return Baseline(records, version, accepted_losses=_accepted_losses(text))
     except KeyError as error:
         problem = f"the key {error.args[0]} is missing"
-    except (AttributeError, TypeError, ValueError):
+    except AttributeError, TypeError, ValueError:
         problem = "a value has the wrong type"
     raise UsageError(f"{path} is damaged: {problem}")
 

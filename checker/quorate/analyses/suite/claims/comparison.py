@@ -300,7 +300,7 @@ def _is_self_contained(bound: str) -> bool:
     """Return True if the text of a bound says what it means: its local variables only select elements."""
     try:
         tree = ast.parse(bound[bound.index("within(") :], mode="eval")
-    except (ValueError, SyntaxError):
+    except ValueError, SyntaxError:
         return False
     indexes = {part for node in ast.walk(tree) if isinstance(node, ast.Subscript) for part in ast.walk(node.slice)}
     names = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name) and node not in indexes}

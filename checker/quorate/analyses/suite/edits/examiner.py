@@ -281,7 +281,7 @@ class _ClassExaminer:
                 self.deadline.check()
                 comparison = WalkComparison(self._load_old(check), check.load_instance(), check.properties)
                 gained, lost = comparison.find_examples(actions)
-            except (LoadError, ParameterError, UsageError, DeadlineExceeded):
+            except LoadError, ParameterError, UsageError, DeadlineExceeded:
                 self.has_compared_starts = False
                 continue
             if gained or lost:

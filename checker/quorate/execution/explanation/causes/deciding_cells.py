@@ -13,7 +13,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import combinations, islice, product
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.data.trace import StatePath
 from quorate.execution.explanation.causes.alternatives import ValuePool
@@ -22,8 +22,6 @@ from quorate.execution.explanation.causes.line_budget import LineBudget, LinesEx
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.model import Model
 from quorate.language.types import NetworkType
-
-T = TypeVar("T")
 
 MAX_EVALUATIONS = 1_500
 MAX_LINES = 150_000
@@ -158,7 +156,7 @@ class CorrectionSearch:
                 views = [interpreter.at(interpreter.make_state(state)) for state in states]
                 self._results[key] = bool(self._lines.call(self._condition, *views))
             return self._results[key]
-        except (Exception, LinesExhausted):  # noqa: BLE001 - model code may raise anything in an unreachable state
+        except Exception, LinesExhausted:  # noqa: BLE001 - model code may raise anything in an unreachable state
             return None
 
     def _marked_paths(self) -> list[StatePath]:
@@ -186,7 +184,7 @@ def _extremes(edits: list[CellEdit]) -> list[CellEdit]:
     return [ordered[0], ordered[-1]]
 
 
-def _grouped(items: Iterable[T], key: Callable[[T], Any]) -> list[list[T]]:
+def _grouped[T](items: Iterable[T], key: Callable[[T], Any]) -> list[list[T]]:
     groups: dict[Any, list[T]] = {}
     for item in items:
         groups.setdefault(key(item), []).append(item)

@@ -5,12 +5,10 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable
 from types import FrameType
-from typing import Any, TypeVar
+from typing import Any
 
 from quorate.host.step_polling import call_traced
 from quorate.language.source.locations import is_library_path
-
-T = TypeVar("T")
 
 
 class LinesExhausted(BaseException):
@@ -29,7 +27,7 @@ class LineBudget:
         self._per_call = per_call
         self._floor = 0
 
-    def call(self, function: Callable[..., T], *arguments: Any) -> T:
+    def call[T](self, function: Callable[..., T], *arguments: Any) -> T:
         """Call a function, and discard what it prints. Raise LinesExhausted at either limit."""
         self._floor = max(0, self.remaining - self._per_call)
         return call_traced(self._on_call, function, *arguments)

@@ -176,7 +176,7 @@ class SimulatedEventLoop(NetworkLoop):
             self._extend_budget_or_fail()
         try:
             handle._context.run(handle._callback, *handle._args)
-        except (SystemExit, KeyboardInterrupt):
+        except SystemExit, KeyboardInterrupt:
             raise
         except BaseException as error:  # noqa: BLE001 - asyncio does the same, with a costlier message
             self.call_exception_handler({"message": "Exception in a callback", "exception": error, "handle": handle})

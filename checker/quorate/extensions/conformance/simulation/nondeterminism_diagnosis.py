@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 from types import FrameType, FunctionType, ModuleType
-from typing import Any, TypeAlias
+from typing import Any
 from weakref import WeakSet
 
 from quorate.extensions.conformance.simulation.deadlock_report import LIBRARY_DIRS, is_user_code
@@ -23,7 +23,7 @@ ADDRESS_HASH: Any = object.__hash__
 TEST_TOOL_PACKAGES = ("_pytest", "pytest", "pluggy", "hypothesis", "quorate", "quorate_reports", "xdist", "execnet")
 SCALAR_TYPES = (int, float, str, bytes, type(None))
 
-GlobalsSnapshot: TypeAlias = dict[tuple[str, ...], Any]
+type GlobalsSnapshot = dict[tuple[str, ...], Any]
 """The values that outlive a run, keyed by access path: file name, global name, then keys or attributes."""
 
 

@@ -22,7 +22,7 @@ class CompletedPause(Coroutine[Any, Any, None]):
     def close(self) -> None:
         """Do nothing: the coroutine has already finished."""
 
-    def __await__(self) -> Generator[Any, None, None]:
+    def __await__(self) -> Generator[Any]:
         yield from ()
 
 

@@ -15,11 +15,11 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
 from threading import Thread
-from typing import Any, TypeAlias, cast
+from typing import Any, cast
 
-TargetMap: TypeAlias = dict[int, Any]
+type TargetMap = dict[int, Any]
 """The objects to patch and their bound methods, keyed by `id`."""
-ReferenceCounts: TypeAlias = dict[int, tuple[int, int]]
+type ReferenceCounts = dict[int, tuple[int, int]]
 """For each object's `id`: its total reference count, and the references from cached referrers."""
 SIMULATION_PACKAGE = __name__.rpartition(".")[0]
 FULL_SCAN_THRESHOLD = 200

@@ -7,14 +7,14 @@ import threading
 import weakref
 from collections.abc import Callable, Coroutine
 from contextvars import Context, copy_context
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.data.errors import UsageError
 from quorate.extensions.conformance.simulation.threads.crashes import CURRENT_INCARNATION, stop_if_halted
 from quorate.extensions.conformance.simulation.threads.locks import SimpleQueue
 from quorate.extensions.conformance.simulation.threads.scheduler import current_scheduler
 
-Program: TypeAlias = Coroutine[Any, Any, Any] | Callable[[], Coroutine[Any, Any, Any]]
+type Program = Coroutine[Any, Any, Any] | Callable[[], Coroutine[Any, Any, Any]]
 
 RESTART_DELAY = 1.0
 """The time from a crash to the restart, in seconds."""

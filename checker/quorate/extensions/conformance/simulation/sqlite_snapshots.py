@@ -12,14 +12,14 @@ import sys
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from typing import Any, ClassVar, TypeAlias
+from typing import Any, ClassVar
 
 from quorate.extensions.conformance.simulation.reference_patching import unfrozen_gc
 
 # Imported early because its Connection subclasses affect the reference counts.
 from quorate.extensions.conformance.simulation.sqlite import SQLITE_PATCHES  # noqa: F401
 
-SQLAlchemyPool: TypeAlias = Any
+type SQLAlchemyPool = Any
 """A connection pool. It is untyped because SQLAlchemy is an optional dependency."""
 
 

@@ -152,7 +152,7 @@ def _clock_gettime_ns(clock: VirtualClock, clock_id: int) -> int:
 
 
 ELAPSED_TIME_CLOCKS = ("monotonic", "perf_counter", "process_time", "thread_time")
-VIRTUAL_FUNCTIONS: dict[types.ModuleType, dict[str, Callable[..., Any]]] = {
+VIRTUAL_FUNCTIONS: dict[types.ModuleType, dict[str, Any]] = {
     time: {
         **dict.fromkeys(ELAPSED_TIME_CLOCKS, lambda clock: clock.now),
         **dict.fromkeys([f"{name}_ns" for name in ELAPSED_TIME_CLOCKS], VirtualClock.elapsed_ns),

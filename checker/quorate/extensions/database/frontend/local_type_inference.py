@@ -80,7 +80,7 @@ class LocalTypeInferrer:
         attributes = {name: value for base in reversed(self.owner.__mro__) for name, value in vars(base).items()}
         try:
             return as_declaration(eval(ast.unparse(node), self.namespace, attributes))
-        except (TypeError, NameError, AttributeError):
+        except TypeError, NameError, AttributeError:
             return None
 
     def _static_value(self, node: ast.expr) -> Any:

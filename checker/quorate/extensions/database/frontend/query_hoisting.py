@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Callable
-from typing import Any
+from typing import Any, cast
 
 from quorate.extensions.database.frontend.helper_inlining import QueryHelperInliner
 from quorate.extensions.database.frontend.query_results import QueryResults
@@ -89,7 +89,7 @@ class QueryHoister(ast.NodeTransformer):
         query = parser.parse(node) if isinstance(node, ast.Call) else None
         if query is None:
             self.ancestors.append(node)
-            node = super().visit(node)
+            node = cast("ast.AST", super().visit(node))
             self.ancestors.pop()
             # A method call on a helper's result is recognizable as a query only now.
             if (query := parser.parse(node)) is None:

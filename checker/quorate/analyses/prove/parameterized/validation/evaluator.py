@@ -10,12 +10,12 @@ import math
 import operator
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterable, Iterator
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.analyses.prove.parameterized.validation.terms import TermNode
 
-Environment: TypeAlias = tuple[Any, ...]
-Candidates: TypeAlias = set[Any] | tuple[float, float] | None
+Environment = tuple[Any, ...]
+type Candidates = set[Any] | tuple[float, float] | None
 """A superset of the values that a variable can take: a set, a closed interval of integers, or None for any value."""
 
 MAX_INTERVAL_LENGTH = 300

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, TypeAlias
+from typing import Any
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import read_set, write_set
@@ -61,7 +61,7 @@ class PropertySubject:
         return accessed_variables(self.code)
 
 
-Subject: TypeAlias = ActionSubject | PropertySubject
+type Subject = ActionSubject | PropertySubject
 """Reports use the `name` of a subject. Its `label` is unique, also among the message types of one handler."""
 
 

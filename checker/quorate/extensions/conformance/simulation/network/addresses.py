@@ -8,9 +8,9 @@ import ipaddress
 import itertools
 import socket
 from collections.abc import Callable
-from typing import Any, TypeAlias
+from typing import Any
 
-Address: TypeAlias = tuple[Any, ...]
+type Address = tuple[Any, ...]
 """A (host, port) pair, followed by the flow info and scope ID for IPv6."""
 
 LOOPBACK = "127.0.0.1"
@@ -140,9 +140,9 @@ class AddressBook:
         if address in listeners:
             return listeners[address]
         host, port = address[:2]
-        candidates = (host, *WILDCARD_HOSTS)
+        candidates = [host, *WILDCARD_HOSTS]
         if host in self.hosts.values() and host not in self._server_ips:
-            candidates = (*candidates, *(bound[0] for bound in listeners))
+            candidates += (bound[0] for bound in listeners)
         by_host = {bound[0]: listener for bound, listener in listeners.items() if bound[1] == port}
         return next((by_host[candidate] for candidate in candidates if candidate in by_host), None)
 

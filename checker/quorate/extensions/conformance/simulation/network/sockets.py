@@ -12,7 +12,7 @@ import struct
 import sys
 from collections.abc import Callable
 from contextvars import copy_context
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 from quorate.extensions.conformance.simulation.external_service_hints import explain_refusal, substitute_hint
 from quorate.extensions.conformance.simulation.network.addresses import Address
@@ -30,8 +30,6 @@ from quorate.extensions.conformance.simulation.network.tcp import TcpSocket
 from quorate.extensions.conformance.simulation.network.udp import UdpSocket
 from quorate.extensions.conformance.simulation.simulated_host import has_crashed
 from quorate.extensions.conformance.simulation.threads.scheduler import ThreadScheduler, current_scheduler
-
-Result = TypeVar("Result")
 
 MSG_DONTWAIT, MSG_NOSIGNAL, SOCK_NONBLOCK, SOCK_CLOEXEC = (
     int(getattr(socket, name, 0)) for name in ("MSG_DONTWAIT", "MSG_NOSIGNAL", "SOCK_NONBLOCK", "SOCK_CLOEXEC")
@@ -94,7 +92,7 @@ class SimulatedSocket(socket.socket):
             raise os_error(errno.EBADF)
         return self._core
 
-    def _retry(self, attempt: Callable[[], Result], events: int, flags: int = 0) -> Result:
+    def _retry[Result](self, attempt: Callable[[], Result], events: int, flags: int = 0) -> Result:
         """Call `attempt` until it no longer raises BlockingIOError, within the socket's timeout."""
         core = self._core
         while True:

@@ -10,7 +10,7 @@ from asyncio.base_events import Server
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from contextvars import Context
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from quorate.extensions.conformance.simulation.delays import DelayInjector
 from quorate.extensions.conformance.simulation.network.addresses import Address, FakeSocket
@@ -32,7 +32,7 @@ MAX_CHUNK = 2**16
 DEFAULT_HIGH_WATER = 2**16
 """The write buffer size, in bytes, above which the protocol is paused."""
 
-StreamChunk: TypeAlias = bytes | None
+type StreamChunk = bytes | None
 """A piece of the byte stream, or None for EOF."""
 
 

@@ -6,9 +6,9 @@ import queue
 import threading
 from collections.abc import Iterator
 from concurrent.futures import thread as pools
-from typing import Any, TypeAlias
+from typing import Any
 
-Pool: TypeAlias = Any
+type Pool = Any
 """A `ThreadPoolExecutor`, untyped because its private attributes are accessed."""
 POOL_STATE_ATTRS = ("_idle_semaphore", "_threads", "_work_queue")
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from quorate.analyses.prove.parameterized.validation.equivalence.circuits import (
     MAX_CASES,
@@ -73,7 +73,7 @@ class Table:
         return first_of(hits, self._default)
 
 
-Tables: TypeAlias = dict[str, Table]
+type Tables = dict[str, Table]
 """The table of each function, by name."""
 
 
