@@ -407,6 +407,29 @@ def test_valid_python_runs_with_pythons_result(model, topic):
     assert_runs_in_cpython(model, VALID[topic])
 
 
+UNPACKING = """
+assert [*self.log for _ in self.N] == [1, 2, 1, 2]
+
+assert {*self.seen for _ in self.N} == {1, 2}
+
+assert sum(*self.log for _ in self.N) == 6
+
+merged = {**self.count for _ in self.N}
+assert merged == {0: 0, 1: 0}
+"""
+
+
+def test_unpacking_in_a_comprehension_runs(model):
+    assert_runs_in_cpython(model, UNPACKING)
+
+
+def test_an_initial_value_can_unpack_in_a_comprehension(model, monkeypatch):
+    """Regression: the node of such a dict comprehension has no value, which caused a traceback."""
+    merged = "Small, init={**part for part in ({0: 0}, {1: 2})})"
+    monkeypatch.setitem(globals(), "MODEL", MODEL.replace("Small, init=0)", merged))
+    check(model(["assert self.count[1] == 2"])).assert_holds()
+
+
 def test_type_parameters_and_aliases_run(model, monkeypatch):
     helper = "def latest[T](a: T, b: T) -> T:\n    while a < b and T:\n        a = b\n    return a\n\nclass M("
     monkeypatch.setitem(globals(), "MODEL", MODEL.replace("class M(", helper))
