@@ -1,4 +1,4 @@
-"""The `lazy` imports of Python 3.15 run while a model loads, and never in a step."""
+"""`lazy` imports run while a model loads, and never in a step."""
 
 import pytest
 
@@ -40,6 +40,14 @@ def load(folder, imports, limit="LIMIT", **modules):
 )
 def test_a_step_reads_a_lazy_import(tmp_path, imports, limit):
     model = load(tmp_path, imports, limit, limits="LIMIT = 2")
+    assert check(model).assert_holds().states.distinct == 3
+
+
+def test_a_lazy_import_provides_a_submodule(tmp_path):
+    """Regression: the package lacked the attribute, so `getattr` returned its default."""
+    (tmp_path / "config").mkdir()
+    modules = {"config/__init__": "", "config/limits": "LIMIT = 2"}
+    model = load(tmp_path, "lazy import config.limits", "config.limits.LIMIT", **modules)
     assert check(model).assert_holds().states.distinct == 3
 
 

@@ -199,7 +199,7 @@ class Explainer:
             case ast.Compare():
                 return Reason(printer.format(node), self.describe_operands(node, env, printer))
             case ast.Call(ast.Name(name), [argument], []) if name in ("any", "all") and name not in env:
-                if isinstance(argument, Comprehension):
+                if isinstance(argument, Comprehension) and not isinstance(argument.elt, ast.Starred):
                     return self.explain_quantifier(name, argument, env, printer)
             case ast.Call():
                 reason = self.explain_call(node, env, printer)

@@ -19,6 +19,7 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from quorate.host.interrupt import abort_if_overdue
+from quorate.language.code_analysis.containers import contained_values
 from quorate.language.code_analysis.members import member_functions, method_function
 from quorate.language.declarations import Declaration
 from quorate.language.python_types import data_members, enum_classes
@@ -248,7 +249,7 @@ def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
             for name, item in user_attributes(value):
                 is_used = name in names or (name.startswith("__") and not isinstance(value, ModuleType))
                 (pending if is_used else unused[name]).append(item)
-            pending += [*member_functions(value), *_contained_values(value)]
+            pending += [*member_functions(value), *_referents(value)]
         # A class keeps its annotations in a function, which no step runs.
         elif not is_library_function(value) and value.__name__ != "__annotate__":
             functions.append(value)
@@ -277,19 +278,13 @@ def user_attributes(value: Any) -> list[tuple[str, Any]]:
     return [item for source in (value, *bases) for item in getattr(source, "__dict__", {}).items()]
 
 
-def _contained_values(value: Any) -> Iterable[Any]:
+def _referents(value: Any) -> Iterable[Any]:
     match value:
-        case dict():
-            return value.values()
-        case list() | tuple() | set() | frozenset():
-            return value
-        case functools.partial():
-            return [value.func, *value.args, *value.keywords.values()]
         case dataclasses.Field():
             return [value.default_factory]
         case property():
             return [value.fset]
-    return ()
+    return contained_values(value) or ()
 
 
 def _passes_receiver(callee: ast.expr, caller: FunctionType, member: Any) -> bool:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import ast
 import enum
+import functools
 import inspect
 import operator
 from collections import ChainMap
@@ -311,7 +312,8 @@ class SilentTests:
         if isinstance(node.func, ast.Attribute) and node.func.attr in STORING_METHODS:
             self._bind(node.func.value, results)
         # The stand-in for a partial function only holds the inputs for its later calls.
-        return [*results, partial(print, *inputs)] if cls is partial else results
+        held = (item for item in inputs if item is not functools.Placeholder)
+        return [*results, partial(print, *held)] if cls is partial else results
 
     def _enter(self, function: FunctionType, arguments: Sequence[Any], keywords: Mapping[str, Any]) -> list[Any]:
         tree = None if is_library_function(function) or function in self._callers else definition_tree(function)

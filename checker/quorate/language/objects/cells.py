@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from quorate.data.errors import Span
+from quorate.language.code_analysis.containers import is_plain_mapping
 from quorate.language.type_forms.annotation_forms import plain_annotation
 from quorate.language.types import MapType, OptionType, RecordType, SeqType, SetType, Type, UnionType
 
@@ -80,7 +81,7 @@ def immutable_depth(model: Any, name: str) -> int | None:
     [kind, *_] = alternatives(model._meta.variables[name])
     depth = 0
     while isinstance(kind, MapType):
-        values = [item for value in values for item in (value.values() if isinstance(value, dict) else [value])]
+        values = [item for value in values for item in (value.values() if is_plain_mapping(value) else [value])]
         [kind, *_] = alternatives(kind.value_type)
         depth += 1
     expected = frozenset if isinstance(kind, SetType) else tuple if isinstance(kind, SeqType) else None

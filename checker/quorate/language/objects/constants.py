@@ -12,6 +12,7 @@ from types import ModuleType
 from typing import Any
 
 from quorate.language.code_analysis.call_graph import model_functions
+from quorate.language.code_analysis.containers import contained_values
 from quorate.language.objects.cells import Cell
 from quorate.language.objects.sharing import walk_objects
 from quorate.language.python_types import class_records
@@ -36,8 +37,7 @@ class Constants:
             contents = fields_of(item) if is_data_object(item) else item
             if isinstance(item, list | set | dict) or is_mutable_class(type(item)):
                 self._saved.append((item, copy.copy(contents)))
-            if isinstance(contents, list | tuple | dict):
-                pending += contents.values() if isinstance(contents, dict) else contents
+            pending += contained_values(contents) or ()
 
     @property
     def objects(self) -> list[Any]:

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextvars import ContextVar
 from typing import Any
 
+from quorate.language.code_analysis.containers import is_plain_mapping
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.cells import Cell
 from quorate.language.objects.containers import PlainBag, PlainFrozenSet
@@ -120,6 +121,8 @@ def _parts(item: Any) -> list[tuple[str | None, Any]] | None:
         return [(None, part) for part in item.objects.values()]
     if is_data_object(item):
         return list(fields_of(item).items())
-    if isinstance(item, dict | list | tuple):
-        return [(None, part) for part in (item.values() if isinstance(item, dict) else item)]
+    if isinstance(item, list | tuple):
+        return [(None, part) for part in item]
+    if is_plain_mapping(item):
+        return [(None, part) for part in item.values()]
     return None

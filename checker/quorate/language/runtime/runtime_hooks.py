@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import builtins
 import enum
 import functools
 import itertools
+import math
 import operator
 from collections import Counter, OrderedDict, deque
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, Set, ValuesView
@@ -122,9 +124,12 @@ def _polled(value: Any) -> Any:
     return map(tick, value) if is_long else value
 
 
+# The playground's Python has no `frozendict`.
+MAPPING_CLASSES = (dict, getattr(builtins, "frozendict", dict), Counter, OrderedDict)
 ITERATING_BUILTINS = (
-    *(dict, enumerate, filter, iter, list, map, max, min, sorted, sum, tuple, zip),
-    *(Counter, OrderedDict, deque, functools.reduce),
+    *(bytearray, bytes, enumerate, filter, iter, list, map, max, min, sorted, sum, tuple, zip),
+    *(deque, functools.reduce, math.dist, math.sumprod, operator.indexOf),
+    *MAPPING_CLASSES,
 )
 ENDLESS_ITERATORS = (itertools.count, itertools.cycle, itertools.repeat)
 LONG_ITERATORS = (combinations, combinations_with_replacement, permutations, product)
@@ -132,7 +137,8 @@ ITERATING_MODULES = ("itertools", "heapq", "_heapq", "statistics")
 ITERATING_METHODS = ("extend", "extendleft", "fromkeys", "join", "update")
 ITERATED_ARGUMENTS = {
     "reduce": slice(1, 2),
-    **dict.fromkeys(("fromkeys", "sum"), slice(1)),
+    **dict.fromkeys(("fromkeys", "indexOf", "sum"), slice(1)),
+    **dict.fromkeys(("heappush_max", "heappushpop_max", "heapreplace_max"), slice(0)),
     **dict.fromkeys(("heappush", "heappushpop", "heapreplace", "repeat"), slice(0)),
 }
 """The positions of the iterables, for the functions that also take other values."""
@@ -205,7 +211,7 @@ def _call_iterating(function: Callable[..., Any], /, *arguments: Any, **keywords
     if key := keywords.get("key"):
         key = keywords["key"] = callee(key)
     # The keywords of `dict` and `update` name entries.
-    if function not in (dict, OrderedDict, Counter) and getattr(function, "__name__", "") != "update":
+    if function not in MAPPING_CLASSES and getattr(function, "__name__", "") != "update":
         keywords |= {name: iterated(keywords[name]) for name in ("data", "iterable") if name in keywords}
     if function in (min, max) and len(arguments) > 1:
         # `max(a, b)` returns one of its arguments instead of iterating over them.
@@ -235,6 +241,9 @@ def augment(target: Any, operand: Any, name: str) -> Any:
     before_write(target)
     if isinstance(target, list):
         return list(operand) if isinstance(operand, SeqValue) else iterated(operand)
+    if isinstance(target, dict) and isinstance(operand, set | frozenset | SetValue):
+        # `|=` also takes pairs, whose order becomes that of the keys.
+        return iterated(operand)
     return set(operand) if isinstance(target, set) and isinstance(operand, SetValue) else operand
 
 

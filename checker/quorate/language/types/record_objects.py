@@ -32,6 +32,8 @@ class RecordObject:
             setattr(copied, name, value)
         return copied
 
+    __replace__ = _replace
+
     def _value(self) -> Any:
         """Return the value of the state that the object stands for, or None if a field is outside its type."""
         try:
