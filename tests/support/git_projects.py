@@ -10,6 +10,7 @@ def git(*arguments):
 
 
 def commit_project():
+    assert Path(__file__).parents[2] != Path.cwd(), "the test must first change to a folder of its own"
     git("init")
     git("add", ".")
     git("commit", "-m", "Accept")

@@ -165,7 +165,7 @@ class Everything(Model):
         reveal_type(self.inbox)  # BagValue[Role]
         reveal_type(self.elected)  # MapValue[NodeValue, bool]
         reveal_type(self.latest)  # MapValue[NodeValue, Any]
-        reveal_type(self.roles)  # MapValue[NodeValue, Any]
+        reveal_type(self.roles)  # MapValue[NodeValue, Role | Any]
         reveal_type(self.network)  # NetworkValue
         reveal_type(self.jobs.filter(value=1))  # QuerySet
 

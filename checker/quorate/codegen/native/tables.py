@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import Generic, TypeVar
 
 from quorate.codegen.native.primitives import Small, Words, copy_into, free_words, new_words, reinterpret, words_from
 
+T = TypeVar("T")
+"""A global, not a type parameter, because the translator evaluates annotations in the namespace of their module."""
 GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15
 LOW_HALF = (1 << 32) - 1
 
 
 @dataclass
-class TableItem[T]:
+class TableItem(Generic[T]):  # noqa: UP046
     """One word, which the `length` words of the key follow."""
 
     length: Small
@@ -23,7 +26,7 @@ class TableItem[T]:
 
 
 @dataclass
-class WordTable[T]:
+class WordTable(Generic[T]):  # noqa: UP046
     """A map whose keys are strings of words, which it compares in full.
 
     A slot has the digest of a key in its upper half, and the item in its lower half.
