@@ -60,6 +60,7 @@ def usage_in_bytes(who, getrusage=resource.getrusage):
 for module, names in LINUX_ONLY.items():
     for name in names.split():
         vars(module).pop(name, None)
+os.process_cpu_count = os.cpu_count
 resource.getrusage = usage_in_bytes
 resource.setrlimit(resource.RLIMIT_NOFILE, (MAX_OPEN_FILES, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
 multiprocessing.set_start_method("spawn")

@@ -114,6 +114,9 @@ def test_ctrl_c_while_another_thread_runs_ends_all_threads(outer_loop, is_swallo
 @pytest.mark.filterwarnings("ignore:'asyncio.*[Pp]olicy' is deprecated")
 def test_run_has_its_own_policy_and_current_loop(outer_loop):
     def body():
+        with pytest.raises(RuntimeError, match="no current event loop"):
+            asyncio.get_event_loop()
+        asyncio.set_event_loop(asyncio.new_event_loop())
         asyncio.get_event_loop().run_until_complete(asyncio.sleep(1000))
         assert time.monotonic() >= 1000
         asyncio.set_event_loop_policy(asyncio.DefaultEventLoopPolicy())
