@@ -9,7 +9,7 @@ from string.templatelib import Interpolation, Template
 from typing import Any, TypeAliasType
 
 MAPPING_MODULES = ("builtins", "collections")
-"""The modules of `frozendict`, `MappingProxyType`, `ChainMap` and `UserDict`, which are no subclasses of `dict`."""
+"""The modules of `frozendict`, `MappingProxyType`, `ChainMap` and `UserDict`, which do not derive from `dict`."""
 
 
 def is_plain_mapping(value: Any) -> bool:
@@ -18,7 +18,7 @@ def is_plain_mapping(value: Any) -> bool:
 
 
 def contained_values(value: Any) -> list[Any] | None:
-    """Return the objects that a container holds, or None if the value is no container."""
+    """Return the objects that a container holds, or None if the value is not a container."""
     match value:
         case list() | tuple() | set() | frozenset() | deque() | UserList() | Template():
             return list(value)
