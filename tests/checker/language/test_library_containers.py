@@ -16,7 +16,7 @@ from quorate.language.loading.finder import find_model
 pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
 MODEL = """\
-import copy, heapq, itertools, math, operator, random
+import bisect, collections, copy, dataclasses, functools, heapq, itertools, math, operator, random, re, string
 from collections import deque
 from functools import Placeholder, partial
 from types import MappingProxyType
@@ -109,11 +109,98 @@ elif self.x == 1:
         "self.x = math.sumprod({1, 2}, [1, 0])",
         "self.x = bytes({1, 2})[0]",
         "self.x = 1 + operator.indexOf({1, 2}, 1)",
+        "self.x = first(operator.ior({}, {(1, 0), (2, 0)}))",
+        "groups = [frozenset({1, 4}), frozenset({2, 3})]\ngroups.sort(key=tuple)\nself.x = min(groups[0])",
+        "self.x = 2 - bisect.bisect([frozenset({1, 3})], (2,), key=tuple)",
         "heap = []\nheapq.heappush_max(heap, frozenset({1, 3}))\nself.x = 2 if isinstance(heap[0], frozenset) else 1",
     ],
 )
 def test_a_library_function_sees_a_set_as_python_does(body):
     check(load(body)).assert_violates("ok")
+
+
+GROUP = "self.by_key[True].update({False, True})\ngroup = self.by_key[True]\n"
+CLASSES = """\
+class Stack(list):
+    pass
+
+@dataclasses.dataclass
+class Box:
+    content: object
+
+Pair = collections.namedtuple("Pair", "low high")"""
+
+
+@pytest.mark.parametrize("group", [GROUP, "group = {False, True}\n"], ids=["state", "local"])
+@pytest.mark.parametrize(
+    "use",
+    [
+        "str(group)",
+        "repr([Box(group)])",
+        "str({0: group}.values())",
+        'f"{group}"',
+        '"%s" % (group,)',
+        '"{}".format(group)',
+        'string.Template("$group").substitute(group=group)',
+        "sorted([group, set()], key=str)",
+        "group.__iter__()",
+        "[group].__repr__()",
+        'operator.methodcaller("pop")(set(group))',
+        "operator.call(list, group)",
+        "collections.UserList(group)",
+        "list[bool](group)",
+        "Stack(group)",
+        "Pair._make(group)",
+        "int.from_bytes(group)",
+        "collections.Counter().subtract(group)",
+        "[].__iadd__(group)",
+    ],
+)
+def test_any_other_reader_of_a_set_is_refused(group, use):
+    """Each saw one order, so a check could hold although another order violates it."""
+    result = check(load(f"{group}seen = {use}\nself.x = 1", CLASSES))
+    assert result.exit_code == Exit.MODEL_FAULT
+    assert "may depend on the order of a set" in str(result)
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        "str(sorted(group))",
+        'f"{ {True} }"',
+        "copy.deepcopy([group])",
+        "dataclasses.replace(Box(0), content=group)",
+        "Pair(group, group)._replace(low=group)",
+        "functools.reduce(operator.ior, [group], set())",
+        "{}.setdefault(0, group)",
+        "[group].index(group)",
+        "group.__contains__(True)",
+        "sorted([Pair(1, group)], key=operator.itemgetter(0))",
+        "bisect.bisect([group], group)",
+        "collections.defaultdict(set)",
+    ],
+)
+def test_a_function_that_ignores_the_order_gets_a_set(use):
+    check(load(f"{GROUP}seen = {use}\nself.x = 1\nwhile False:\n    pass", CLASSES)).assert_holds()
+
+
+def test_the_message_of_an_assertion_can_show_a_set():
+    result = check(load(GROUP + 'while False:\n    pass\nassert not group, f"holds {group} or " + str(group)'))
+    assert "holds {False, True} or {False, True}" in str(result)
+
+
+@pytest.mark.parametrize("key", ["functools.cmp_to_key(compare)", "KEY"])
+def test_a_comparison_function_can_be_a_key(key):
+    constants = "def compare(a, b):\n    return a % 2 - b % 2\nKEY = functools.cmp_to_key(compare)"
+    check(load(f"self.x = max([1, 2], key={key})", constants)).assert_holds()
+    check(load(f"self.x = min({{0, 1, 2}}, key={key})", constants)).assert_violates("ok")
+    check(load(f"self.x = sorted({{0, 1, 2}}, key={key})[0]", constants)).assert_violates("ok")
+
+
+@pytest.mark.parametrize("pair", ['sentinel("A"), sentinel("B")', "min, max", "int, str"])
+@pytest.mark.parametrize("name", ["A", "B"])
+def test_a_step_picks_from_a_set_of_named_objects(pair, name):
+    check(load(f"self.x = 1 + (first({{A, B}}) is {name})", f"A, B = {pair}")).assert_violates("ok")
 
 
 def test_a_partial_function_can_have_a_placeholder():
@@ -136,6 +223,12 @@ def test_a_quantifier_that_unpacks_is_explained_as_a_whole():
         ("T = Literal[3]", "get_args(T)"),
         ("type T = Literal[3]", "get_args(T.__value__)"),
         ('T = t"{3}"', "(part.value for part in T)"),
+        ("T = {0: 3}.get", "[T(0)]"),
+        ("T = {3}.__contains__", "filter(T, range(10))"),
+        ("T = (3).__eq__", "filter(T, range(10))"),
+        ("T = functools.cmp_to_key(lambda a, b: (a == 3) - (b == 3))", "[max(range(10), key=T)]"),
+        ('T = string.Template("3")', "[int(T.substitute())]"),
+        (f'T = re.compile("{"(?:)" * 60}3")', "(k for k in range(10) if T.match(str(k)))"),
     ],
 )
 def test_an_edited_constant_of_a_property_is_not_verified(quorate, constant, values):

@@ -10,6 +10,8 @@ from typing import Any, TypeAliasType
 
 MAPPING_MODULES = ("builtins", "collections")
 """The modules of `frozendict`, `MappingProxyType`, `ChainMap` and `UserDict`, which do not derive from `dict`."""
+COMPARISON_KEY = type(functools.cmp_to_key(max))
+"""The class of a key from `cmp_to_key`. Comparing such a key with a function raises TypeError."""
 
 
 def is_plain_mapping(value: Any) -> bool:

@@ -152,13 +152,13 @@ def _for_unordered_consumer(call: ast.Call, name: str, items: ast.GeneratorExp |
             source, loop.iter = loop.iter, _name("__items__", loop.iter)
             generator = ast.copy_location(ast.GeneratorExp(result, [loop]), items)
             test = ast.copy_location(ast.Call(_name(name, call), [generator], []), call)
-            result = call_hook("quantify", call, source, _function("__items__", test), ast.Constant(name == "any"))
+            result = call_hook("quantify", call, source, _function(test, "__items__"), ast.Constant(name == "any"))
         return result
     if name in ("min", "max", "sorted"):
         for loop in items.generators:
             loop.iter = ast.copy_location(ast.Call(_name("__order__", loop.iter), [loop.iter], []), loop.iter)
         collected = ast.copy_location(ast.ListComp(items.elt, items.generators), items)
-        call.args = [call_hook("comparands", items, _function("__order__", collected))]
+        call.args = [call_hook("comparands", items, _function(collected, "__order__"))]
     else:
         _ignore_order(items)
     return call
@@ -202,11 +202,11 @@ def _filtered(target: ast.expr, source: ast.expr, tests: list[ast.expr]) -> ast.
     """Return the source of a loop that picks only among the elements that pass its `tests`."""
     loop = ast.comprehension(copy.deepcopy(target), _name("__items__", source), copy.deepcopy(tests), 0)
     passing = ast.copy_location(ast.ListComp(ast.copy_location(ast.Constant(True), source), [loop]), source)
-    return call_hook("iterable", source, source, _function("__items__", passing))
+    return call_hook("iterable", source, source, _function(passing, "__items__"))
 
 
-def _function(parameter: str, body: ast.expr) -> ast.expr:
-    arguments = ast.arguments([], [ast.copy_location(ast.arg(parameter), body)], None, [], [], None, [])
+def _function(body: ast.expr, *parameters: str) -> ast.expr:
+    arguments = ast.arguments(args=[ast.copy_location(ast.arg(name), body) for name in parameters])
     return ast.copy_location(ast.Lambda(arguments, body), body)
 
 
@@ -282,6 +282,10 @@ class _RuntimeChecks(ast.NodeTransformer):
                 node.value = call_hook("unpacked", value, value, _shape(targets))
             case ast.Assign([ast.Subscript(_, ast.Slice())], value):
                 node.value = call_hook("iterated", value, value)
+            case ast.FormattedValue() | ast.AugAssign(op=ast.Mod()):
+                node.value = call_hook("without_sets", node.value, node.value)
+            case ast.BinOp(_, ast.Mod(), right):
+                node.right = call_hook("without_sets", right, right)
             case ast.AugAssign(ast.Name(name)):
                 target = ast.copy_location(ast.Name(name, ast.Load()), node.target)
                 node.value = call_hook("augment", node, target, node.value, ast.Constant(name))
@@ -292,6 +296,7 @@ class _RuntimeChecks(ast.NodeTransformer):
                 node.value = call_hook("before_write", node.value, node.value)
             case ast.Assert():
                 node.test = self._condition(node.test, "claim")
+                node.msg = node.msg and call_hook("assertion_message", node.msg, _function(node.msg))
             case ast.If() | ast.IfExp():
                 node.test = self._condition(node.test)
             case ast.UnaryOp(ast.Not()):

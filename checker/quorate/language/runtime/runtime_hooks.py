@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import builtins
+import contextvars
 import enum
 import functools
 import itertools
@@ -15,6 +16,7 @@ from types import BuiltinFunctionType, FunctionType, GeneratorType, MethodDescri
 from typing import Any
 
 from quorate.host.step_polling import tick
+from quorate.language.code_analysis.containers import COMPARISON_KEY
 from quorate.language.objects import containers
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.declared_types import object_type
@@ -36,6 +38,8 @@ from quorate.language.runtime.set_order import (
 )
 from quorate.language.runtime.set_order import comparands as comparands
 from quorate.language.runtime.set_order import quantify as quantify
+from quorate.language.runtime.unknown_orders import may_read_order
+from quorate.language.runtime.unknown_orders import without_sets as without_sets
 from quorate.language.type_forms.aliases import running_model, running_state
 from quorate.language.types import (
     Compound,
@@ -133,11 +137,12 @@ ITERATING_BUILTINS = (
 )
 ENDLESS_ITERATORS = (itertools.count, itertools.cycle, itertools.repeat)
 LONG_ITERATORS = (combinations, combinations_with_replacement, permutations, product)
-ITERATING_MODULES = ("itertools", "heapq", "_heapq", "statistics")
+ITERATING_MODULES = ("itertools", "heapq", "_heapq", "_bisect", "statistics")
 ITERATING_METHODS = ("extend", "extendleft", "fromkeys", "join", "update")
 ITERATED_ARGUMENTS = {
     "reduce": slice(1, 2),
     **dict.fromkeys(("fromkeys", "indexOf", "sum"), slice(1)),
+    **dict.fromkeys(("bisect_left", "bisect_right", "insort_left", "insort_right"), slice(0)),
     **dict.fromkeys(("heappush_max", "heappushpop_max", "heapreplace_max"), slice(0)),
     **dict.fromkeys(("heappush", "heappushpop", "heapreplace", "repeat"), slice(0)),
 }
@@ -149,6 +154,8 @@ def callee(function: Any) -> Any:
     of the state as the Python object that it stands for."""
     if tick(function) is any or function is all:
         return functools.partial(_test_elements, function)
+    if type(function) is COMPARISON_KEY:
+        return function
     # An indirect call gets the treatment of the direct call that it stands for.
     if type(function) is functools.partial:
         return functools.partial(callee(function.func), *function.args, **function.keywords)
@@ -167,6 +174,8 @@ def callee(function: Any) -> Any:
         return lambda items: reversed(list(items) if isinstance(items, KeysView | ValuesView | ItemsView) else items)
     if function is operator.iadd or function is operator.iconcat:
         return _add_in_place
+    if function is operator.ior:
+        return lambda left, right, /: function(left, iterated(right) if isinstance(left, dict) else right)
     if function is type:
         return _type_of
     if function is isinstance:
@@ -175,6 +184,8 @@ def callee(function: Any) -> Any:
     name = getattr(function, "__name__", None)
     if isinstance(owner, set) and name == "pop":
         return functools.partial(pop, owner)
+    if str(name).startswith("__") and may_read_order(function):
+        return functools.partial(_call_without_sets, function)
     if isinstance(owner, set | SetValue):
         return lambda *arguments: function(*map(_in_ignored_order, before_change(arguments)))
     if isinstance(owner, ComparableNetwork) and name == "of" and is_unordered(owner):
@@ -186,7 +197,19 @@ def callee(function: Any) -> Any:
         or getattr(function, "__module__", None) in ITERATING_MODULES
         or (name in ITERATING_METHODS and (isinstance(function, BuiltinFunctionType) or _is_library_object(owner)))
     )
-    return functools.partial(_call_iterating, function) if is_iterating else function
+    if is_iterating:
+        return functools.partial(_call_iterating, function)
+    return functools.partial(_call_without_sets, function) if may_read_order(function) else function
+
+
+def _call_without_sets(function: Callable[..., Any], /, *arguments: Any, **keywords: Any) -> Any:
+    name = getattr(function, "__name__", type(function).__name__)
+    without_sets([*arguments, *keywords.values()], name)
+    if name.startswith("__"):
+        without_sets(getattr(function, "__self__", None), name)
+    if key := keywords.get("key"):
+        keywords["key"] = callee(key)
+    return function(*arguments, **keywords)
 
 
 def _is_library_object(owner: Any) -> bool:
@@ -258,6 +281,13 @@ def before_change(operand: Any) -> Any:
         # The left side of `-=` or `|=` is not known here.
         history.changed_cells()
     return operand
+
+
+def assertion_message(evaluate: Callable[[], Any]) -> Any:
+    """Evaluate the message of a failed `assert`. It cannot affect a verdict, so it may show a set in any one order."""
+    context = contextvars.copy_context()
+    context.run(ACTIVE_RUN.set, None)
+    return context.run(evaluate)
 
 
 def pop(items: Any) -> Any:
