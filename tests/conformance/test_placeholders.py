@@ -46,7 +46,7 @@ PLACES = {
     "function": ("P = VALUE\ndef get():\n    return P", "", "get()"),
     "default": ("P = VALUE\ndef get(p=P):\n    return p", "", "get()"),
     "closure": ("P = VALUE\ndef make(p):\n    def get():\n        return p\n    return get\nT = make(P)", "", "T()"),
-    "getattr": ("", "P = VALUE; T = (P,)", "getattr(self, 'T')[0]"),
+    "getattr": ("P = VALUE\n@dataclass(frozen=True)\nclass C:\n    p: object\nT = C(P)", "", "getattr(T, 'p')"),
 }
 # Two values of each kind of parameter.
 KINDS = {

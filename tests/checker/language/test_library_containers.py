@@ -34,6 +34,11 @@ class M(Model):
     mark = Var(Mark, init=Mark(on=False))
     by_key = Map(Bool(), Set(Bool()), init=set())
 
+    LIMIT = 2
+
+    def helper(self):
+        self.x = next(iter({{1, 2}}))
+
     @action
     def step(self):
 {body}
@@ -112,6 +117,16 @@ elif self.x == 1:
         "self.x = first(operator.ior({}, {(1, 0), (2, 0)}))",
         "groups = [frozenset({1, 4}), frozenset({2, 3})]\ngroups.sort(key=tuple)\nself.x = min(groups[0])",
         "self.x = 2 - bisect.bisect([frozenset({1, 3})], (2,), key=tuple)",
+        "queue = deque()\nqueue += {1, 2}\nself.x = queue[0]",
+        "pair = a, b = {1, 2}\nself.x = a",
+        "items = [0]\npair = items[:] = {1, 2}\nself.x = items[0]",
+        "self.x = first(dict([{1, 2}]))",
+        "self.x = first(collections.defaultdict(int, [{1, 2}]))",
+        "keys = {}\nkeys.update([{1, 2}])\nself.x = first(keys)",
+        "keys = {}\nkeys |= [{1, 2}]\nself.x = first(keys)",
+        "self.x = collections.defaultdict({1, 2}.pop)[0]",
+        "self.x = list[int]({1, 2})[0]",
+        'self.x = collections.namedtuple("Pair", "a b")._make({1, 2}).a',
         "heap = []\nheapq.heappush_max(heap, frozenset({1, 3}))\nself.x = 2 if isinstance(heap[0], frozenset) else 1",
     ],
 )
@@ -124,9 +139,17 @@ CLASSES = """\
 class Stack(list):
     pass
 
+class Quorum(frozenset):
+    pass
+
 @dataclasses.dataclass
 class Box:
     content: object
+    LIMIT = 2
+
+    @property
+    def some(self):
+        return first(self.content)
 
 Pair = collections.namedtuple("Pair", "low high")"""
 
@@ -145,12 +168,12 @@ Pair = collections.namedtuple("Pair", "low high")"""
         "sorted([group, set()], key=str)",
         "group.__iter__()",
         "[group].__repr__()",
-        'operator.methodcaller("pop")(set(group))',
+        "operator.call(set(group).pop)",
+        "str(ValueError(group))",
+        "{}.__ior__({(0, 1), (1, 0)})",
         "operator.call(list, group)",
         "collections.UserList(group)",
-        "list[bool](group)",
         "Stack(group)",
-        "Pair._make(group)",
         "int.from_bytes(group)",
         "collections.Counter().subtract(group)",
         "[].__iadd__(group)",
@@ -177,7 +200,14 @@ def test_any_other_reader_of_a_set_is_refused(group, use):
         "group.__contains__(True)",
         "sorted([Pair(1, group)], key=operator.itemgetter(0))",
         "bisect.bisect([group], group)",
-        "collections.defaultdict(set)",
+        "collections.defaultdict(set, {0: group})[1]",
+        "collections.ChainMap({0: group})",
+        "Pair._make([group, group])",
+        "frozenset[bool](group)",
+        "Quorum(group)",
+        "math.prod(group)",
+        "[]\nseen.append(seen)\nseen = repr(seen)",
+        '0\ntry:\n    raise ValueError(f"no quorum in {group}", group)\nexcept ValueError:\n    pass',
     ],
 )
 def test_a_function_that_ignores_the_order_gets_a_set(use):
@@ -203,6 +233,47 @@ def test_a_step_picks_from_a_set_of_named_objects(pair, name):
     check(load(f"self.x = 1 + (first({{A, B}}) is {name})", f"A, B = {pair}")).assert_violates("ok")
 
 
+@pytest.mark.parametrize(
+    "use",
+    [
+        'getattr(self, "he" + "lper")()',
+        'getattr(self, "LIMIT")',
+        'getattr(M, "LIMIT")',
+        'getattr(Box({1, 2}), "some")',
+        'getattr(Box, "LIMIT")',
+        'hasattr(Box({1, 2}), "some")',
+        'operator.attrgetter("content.some")(Box(Box({1, 2})))',
+        'max([Box({1, 2})], key=operator.attrgetter("some"))',
+        'operator.methodcaller("pop")({1, 2})',
+    ],
+)
+def test_a_string_cannot_name_a_helper_or_a_constant(use):
+    """A helper that only a string named saw one order of a set, could use `random`, and could be edited unnoticed."""
+    result = check(load(f"seen = {use}\nself.x = 1", CLASSES))
+    assert result.exit_code == Exit.MODEL_FAULT
+    assert "Quorate cannot follow" in str(result)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        'setattr(self, "x", min(getattr(self, "x") + 1, 2))',
+        'self.x = 1 + hasattr(self.mark, "on") + hasattr(self.mark, "off")',
+        'self.x = getattr(self.mark, "off", 2)',
+        'self.x = max([Box(1), Box(2)], key=operator.attrgetter("content")).content',
+        'self.x = operator.attrgetter("mark.on", "x")(self)[0] + 2',
+    ],
+)
+def test_a_string_can_name_state(body):
+    check(load(body, CLASSES)).assert_violates("ok")
+
+
+@pytest.mark.parametrize(("base", "test"), [("frozenset", "in"), ("tuple", "in"), ("int", "<")])
+def test_a_constant_keeps_the_operators_of_its_subclass(base, test):
+    constants = f"class Anything({base}):\n    __contains__ = __gt__ = lambda self, other: True\nT = Anything()"
+    check(load(f"self.x = 2 if self.x {test} T else 1", constants)).assert_violates("ok")
+
+
 def test_a_partial_function_can_have_a_placeholder():
     check(load("self.x = square(self.x) + 1", "square = partial(pow, Placeholder, 2)")).assert_violates("ok")
 
@@ -225,6 +296,12 @@ def test_a_quantifier_that_unpacks_is_explained_as_a_whole():
         ('T = t"{3}"', "(part.value for part in T)"),
         ("T = {0: 3}.get", "[T(0)]"),
         ("T = {3}.__contains__", "filter(T, range(10))"),
+        ("class A(frozenset):\n    def values(self):\n        return [3]\nT = A()", "T.values()"),
+        ("class A(dict):\n    def __missing__(self, key):\n        return 3\nT = A()", "[T[0]]"),
+        (
+            '@dataclasses.dataclass(frozen=True)\nclass A:\n    text: str\nT = A("3")',
+            "(k for k in range(10) if A(str(k)) == T)",
+        ),
         ("T = (3).__eq__", "filter(T, range(10))"),
         ("T = functools.cmp_to_key(lambda a, b: (a == 3) - (b == 3))", "[max(range(10), key=T)]"),
         ('T = string.Template("3")', "[int(T.substitute())]"),

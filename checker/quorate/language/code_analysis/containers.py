@@ -1,4 +1,7 @@
-"""The contents of the standard library's containers, for the analyses that follow a model's constants."""
+"""The objects that a container of the standard library refers to. A `partial` or a type alias counts as a container.
+
+Several analyses search a model's constants for functions and mutable objects, which any container could hide.
+"""
 
 from __future__ import annotations
 
@@ -9,13 +12,11 @@ from string.templatelib import Interpolation, Template
 from typing import Any, TypeAliasType
 
 MAPPING_MODULES = ("builtins", "collections")
-"""The modules of `frozendict`, `MappingProxyType`, `ChainMap` and `UserDict`, which do not derive from `dict`."""
-COMPARISON_KEY = type(functools.cmp_to_key(max))
-"""The class of a key from `cmp_to_key`. Comparing such a key with a function raises TypeError."""
+"""The modules of the standard mappings that do not derive from `dict`, such as `frozendict` and `ChainMap`."""
 
 
 def is_plain_mapping(value: Any) -> bool:
-    """Return True for a mapping of the standard library, which can be read without running the user's code."""
+    """Return True for a dict, and for any other mapping whose class is in the standard library."""
     return isinstance(value, dict) or (type(value).__module__ in MAPPING_MODULES and isinstance(value, Mapping))
 
 

@@ -1,7 +1,7 @@
 """The resolution of `lazy` imports.
 
-A lazy import would run at its first use, in a step. By then the model's folder has left the import path, and the
-imported file would be missing from the sources that identify the model.
+A lazy import would run at its first use, during a search. By then the model's folder has left the import path, and
+the imported file would be missing from the sources that caches and stored searches are keyed by.
 """
 
 from __future__ import annotations
@@ -14,13 +14,16 @@ from collections.abc import Collection, Iterator
 from quorate.language.source.parse_cache import SOURCES_KEY
 
 LAZY_IMPORT: type | None = getattr(types, "LazyImportType", None)
-"""None in the playground, whose Python has no lazy imports."""
+"""None in the browser playground, which runs Python 3.14."""
 
 
 @contextlib.contextmanager
 def eager_submodules() -> Iterator[None]:
-    """Run `lazy import package.module` at once. Python would look the module up later under the name of its package,
-    which the importer replaces."""
+    """Make `lazy import package.module` eager within this context.
+
+    Python records a pending submodule under the import name of its package. Quorate names a user's package after its
+    path instead, so the submodule would never be found.
+    """
     if LAZY_IMPORT is None:
         yield
         return
@@ -38,7 +41,7 @@ def eager_submodules() -> Iterator[None]:
 
 
 def resolve_lazy_imports(files: Collection[str]) -> None:
-    """Run the pending imports of the modules loaded from `files`, a collection that grows with each import."""
+    """Run the pending imports of the modules loaded from `files`, to which Quorate's importer adds each new file."""
     while pending := _pending_imports(files):
         for module, name in pending:
             # Reading the attribute runs the import.

@@ -240,6 +240,14 @@ class _RuntimeChecks(ast.NodeTransformer):
         node.body.insert(0, _assign(counter, call_hook("count_iteration", node.test, ast.Name(counter, ast.Load()))))
         return [_assign(counter, ast.copy_location(ast.Constant(0), node.test)), node]
 
+    def visit_Assign(self, node: ast.Assign) -> ast.AST | list[ast.AST]:
+        if len(node.targets) == 1 or not any(map(_iterates_over_value, node.targets)):
+            return self.generic_visit(node)
+        # In `pair = a, b = group`, only one of the targets iterates.
+        statements = [_assign("__assigned__", node.value)]
+        statements += [ast.Assign([target], _name("__assigned__", node.value)) for target in node.targets]
+        return [self.generic_visit(ast.copy_location(statement, node)) for statement in statements]
+
     def visit_Compare(self, node: ast.Compare) -> ast.AST:
         if (conjunction := _as_conjunction(node)) is not None:
             return self.generic_visit(conjunction)
@@ -283,9 +291,9 @@ class _RuntimeChecks(ast.NodeTransformer):
             case ast.Assign([ast.Subscript(_, ast.Slice())], value):
                 node.value = call_hook("iterated", value, value)
             case ast.FormattedValue() | ast.AugAssign(op=ast.Mod()):
-                node.value = call_hook("without_sets", node.value, node.value)
+                node.value = call_hook("reject_sets", node.value, node.value)
             case ast.BinOp(_, ast.Mod(), right):
-                node.right = call_hook("without_sets", right, right)
+                node.right = call_hook("reject_sets", right, right)
             case ast.AugAssign(ast.Name(name)):
                 target = ast.copy_location(ast.Name(name, ast.Load()), node.target)
                 node.value = call_hook("augment", node, target, node.value, ast.Constant(name))
@@ -296,7 +304,9 @@ class _RuntimeChecks(ast.NodeTransformer):
                 node.value = call_hook("before_write", node.value, node.value)
             case ast.Assert():
                 node.test = self._condition(node.test, "claim")
-                node.msg = node.msg and call_hook("assertion_message", node.msg, _function(node.msg))
+                node.msg = node.msg and _error_message(node.msg)
+            case ast.Raise(ast.Call(_, arguments)):
+                arguments[:] = [_error_message(part) if isinstance(part, ast.JoinedStr) else part for part in arguments]
             case ast.If() | ast.IfExp():
                 node.test = self._condition(node.test)
             case ast.UnaryOp(ast.Not()):
@@ -310,6 +320,15 @@ class _RuntimeChecks(ast.NodeTransformer):
         # A parameter such as `key=None` may hold a function, and is tested to see whether it was passed.
         is_optional = isinstance(node, ast.Name) and node.id in self.optional
         return node if is_optional else call_hook(hook, node, node)
+
+
+def _iterates_over_value(target: ast.expr) -> bool:
+    return isinstance(target, ast.Tuple | ast.List) or isinstance(getattr(target, "slice", None), ast.Slice)
+
+
+def _error_message(message: ast.expr) -> ast.expr:
+    # `super()` does not work inside a lambda.
+    return message if "super" in _names(message) else call_hook("error_message", message, _function(message))
 
 
 def _optional_parameters(parameters: ast.arguments) -> set[str]:

@@ -9,14 +9,21 @@ import functools
 import itertools
 import math
 import operator
-from collections import Counter, OrderedDict, deque
+from collections import Counter, UserDict, UserList, deque
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, Set, ValuesView
 from itertools import combinations, combinations_with_replacement, permutations, product
-from types import BuiltinFunctionType, FunctionType, GeneratorType, MethodDescriptorType, MethodType, SimpleNamespace
+from types import (
+    BuiltinFunctionType,
+    FunctionType,
+    GeneratorType,
+    GenericAlias,
+    MethodDescriptorType,
+    MethodType,
+    SimpleNamespace,
+)
 from typing import Any
 
 from quorate.host.step_polling import tick
-from quorate.language.code_analysis.containers import COMPARISON_KEY
 from quorate.language.objects import containers
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.declared_types import object_type
@@ -24,7 +31,10 @@ from quorate.language.objects.sharing import ACTIVE_HISTORY
 from quorate.language.objects.sharing import before_write as before_write
 from quorate.language.placeholders.values import read_constant as read_constant
 from quorate.language.python_types import enum_classes
+from quorate.language.runtime.order_guard import callable_name, may_read_order
+from quorate.language.runtime.order_guard import reject_sets as reject_sets
 from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
+from quorate.language.runtime.reflection import call_reflective, is_reflective
 from quorate.language.runtime.set_order import (
     Comprehension,
     UnorderedMessages,
@@ -38,8 +48,6 @@ from quorate.language.runtime.set_order import (
 )
 from quorate.language.runtime.set_order import comparands as comparands
 from quorate.language.runtime.set_order import quantify as quantify
-from quorate.language.runtime.unknown_orders import may_read_order
-from quorate.language.runtime.unknown_orders import without_sets as without_sets
 from quorate.language.type_forms.aliases import running_model, running_state
 from quorate.language.types import (
     Compound,
@@ -50,7 +58,7 @@ from quorate.language.types import (
     SetValue,
 )
 from quorate.language.types.networks import ComparableNetwork
-from quorate.language.types.python_classes import is_mutable_class
+from quorate.language.types.python_classes import CmpKey, is_mutable_class
 from quorate.language.types.record_objects import RecordObject
 from quorate.language.types.records import as_pattern_class
 
@@ -129,11 +137,10 @@ def _polled(value: Any) -> Any:
 
 
 # The playground's Python has no `frozendict`.
-MAPPING_CLASSES = (dict, getattr(builtins, "frozendict", dict), Counter, OrderedDict)
+MAPPING_CLASSES = (dict, getattr(builtins, "frozendict", dict))
 ITERATING_BUILTINS = (
     *(bytearray, bytes, enumerate, filter, iter, list, map, max, min, sorted, sum, tuple, zip),
-    *(deque, functools.reduce, math.dist, math.sumprod, operator.indexOf),
-    *MAPPING_CLASSES,
+    *(Counter, deque, functools.reduce, math.dist, math.sumprod, operator.indexOf),
 )
 ENDLESS_ITERATORS = (itertools.count, itertools.cycle, itertools.repeat)
 LONG_ITERATORS = (combinations, combinations_with_replacement, permutations, product)
@@ -154,7 +161,7 @@ def callee(function: Any) -> Any:
     of the state as the Python object that it stands for."""
     if tick(function) is any or function is all:
         return functools.partial(_test_elements, function)
-    if type(function) is COMPARISON_KEY:
+    if type(function) is CmpKey:
         return function
     # An indirect call gets the treatment of the direct call that it stands for.
     if type(function) is functools.partial:
@@ -168,14 +175,20 @@ def callee(function: Any) -> Any:
     if function in LONG_ITERATORS:
         # Any native code may consume the result, such as `in` or a method of a set.
         return lambda *arguments, **keywords: _polled(_call_iterating(function, *arguments, **keywords))
-    if function is set or function is frozenset:
+    if isinstance(function, GenericAlias):
+        return callee(function.__origin__)
+    if _has_constructor_of(function, (set, frozenset)):
         return lambda *arguments: function(*map(_in_ignored_order, arguments))
+    if _has_constructor_of(function, MAPPING_CLASSES) and not issubclass(function, Counter):
+        return functools.partial(_call_with_pairs, function)
     if function is reversed:
         return lambda items: reversed(list(items) if isinstance(items, KeysView | ValuesView | ItemsView) else items)
     if function is operator.iadd or function is operator.iconcat:
         return _add_in_place
     if function is operator.ior:
-        return lambda left, right, /: function(left, iterated(right) if isinstance(left, dict) else right)
+        return lambda left, right, /: function(left, _pairs(right) if isinstance(left, dict) else right)
+    if is_reflective(function):
+        return functools.partial(call_reflective, function)
     if function is type:
         return _type_of
     if function is isinstance:
@@ -185,9 +198,11 @@ def callee(function: Any) -> Any:
     if isinstance(owner, set) and name == "pop":
         return functools.partial(pop, owner)
     if str(name).startswith("__") and may_read_order(function):
-        return functools.partial(_call_without_sets, function)
+        return functools.partial(_call_guarded, function)
     if isinstance(owner, set | SetValue):
         return lambda *arguments: function(*map(_in_ignored_order, before_change(arguments)))
+    if name == "update" and _takes_pairs(owner, function):
+        return functools.partial(_call_with_pairs, function)
     if isinstance(owner, ComparableNetwork) and name == "of" and is_unordered(owner):
         return lambda kind: UnorderedMessages(function(kind))
     if owner is itertools.chain:
@@ -195,18 +210,43 @@ def callee(function: Any) -> Any:
     is_iterating = (
         any(function is builtin for builtin in ITERATING_BUILTINS)
         or getattr(function, "__module__", None) in ITERATING_MODULES
+        or (name == "_make" and may_read_order(function))
         or (name in ITERATING_METHODS and (isinstance(function, BuiltinFunctionType) or _is_library_object(owner)))
     )
     if is_iterating:
         return functools.partial(_call_iterating, function)
-    return functools.partial(_call_without_sets, function) if may_read_order(function) else function
+    return functools.partial(_call_guarded, function) if may_read_order(function) else function
 
 
-def _call_without_sets(function: Callable[..., Any], /, *arguments: Any, **keywords: Any) -> Any:
-    name = getattr(function, "__name__", type(function).__name__)
-    without_sets([*arguments, *keywords.values()], name)
+def _has_constructor_of(function: Any, classes: tuple[type, ...]) -> bool:
+    """Return True for one of the `classes`, and for a subclass without a constructor of the user's."""
+    is_subclass = isinstance(function, type) and issubclass(function, classes)
+    return is_subclass and (function in classes or may_read_order(function))
+
+
+def _takes_pairs(owner: Any, update: Any) -> bool:
+    is_mapping = isinstance(owner, Mapping) and not isinstance(owner, Counter)
+    return is_mapping and (isinstance(owner, Compound) or may_read_order(update))
+
+
+def _call_with_pairs(function: Callable[..., Any], /, *sources: Any, **entries: Any) -> Any:
+    """Call the constructor or the `update` of a mapping. The first source of a `defaultdict` is its factory."""
+    return function(*map(_pairs, sources), **entries)
+
+
+def _pairs(source: Any) -> Any:
+    if source is None or isinstance(source, type) or hasattr(source, "keys"):
+        return source
+    # A set can also be one of the pairs.
+    return callee(source) if callable(source) else map(iterated, iterated(source))
+
+
+def _call_guarded(function: Callable[..., Any], /, *arguments: Any, **keywords: Any) -> Any:
+    """Call a library function that must not get a set."""
+    name = callable_name(function)
+    reject_sets([*arguments, *keywords.values()], name)
     if name.startswith("__"):
-        without_sets(getattr(function, "__self__", None), name)
+        reject_sets(getattr(function, "__self__", None), name)
     if key := keywords.get("key"):
         keywords["key"] = callee(key)
     return function(*arguments, **keywords)
@@ -222,7 +262,7 @@ def iterated(value: Any) -> Any:
 
 
 def _add_in_place(left: Any, right: Any, /) -> Any:
-    left += iterated(right) if isinstance(left, list | deque) else right
+    left += iterated(right) if isinstance(left, list | deque | UserList) else right
     return left
 
 
@@ -233,8 +273,8 @@ def _in_ignored_order(value: Any) -> Any:
 def _call_iterating(function: Callable[..., Any], /, *arguments: Any, **keywords: Any) -> Any:
     if key := keywords.get("key"):
         key = keywords["key"] = callee(key)
-    # The keywords of `dict` and `update` name entries.
-    if function not in MAPPING_CLASSES and getattr(function, "__name__", "") != "update":
+    # The keywords of `Counter` and `update` name entries.
+    if function is not Counter and getattr(function, "__name__", "") != "update":
         keywords |= {name: iterated(keywords[name]) for name in ("data", "iterable") if name in keywords}
     if function in (min, max) and len(arguments) > 1:
         # `max(a, b)` returns one of its arguments instead of iterating over them.
@@ -262,11 +302,11 @@ def augment(target: Any, operand: Any, name: str) -> Any:
         raise ModelFault("type", f"{message}: call a method of {name}, or assign it a new value")
     before_change(None)
     before_write(target)
-    if isinstance(target, list):
+    if isinstance(target, list | deque | UserList):
         return list(operand) if isinstance(operand, SeqValue) else iterated(operand)
-    if isinstance(target, dict) and isinstance(operand, set | frozenset | SetValue):
+    if isinstance(target, dict | UserDict):
         # `|=` also takes pairs, whose order becomes that of the keys.
-        return iterated(operand)
+        return _pairs(operand)
     return set(operand) if isinstance(target, set) and isinstance(operand, SetValue) else operand
 
 
@@ -283,8 +323,8 @@ def before_change(operand: Any) -> Any:
     return operand
 
 
-def assertion_message(evaluate: Callable[[], Any]) -> Any:
-    """Evaluate the message of a failed `assert`. It cannot affect a verdict, so it may show a set in any one order."""
+def error_message(evaluate: Callable[[], Any]) -> Any:
+    """Evaluate the message of a failed `assert` or of a `raise`, which may show a set in any one order."""
     context = contextvars.copy_context()
     context.run(ACTIVE_RUN.set, None)
     return context.run(evaluate)
