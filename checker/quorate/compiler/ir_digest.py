@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Mapping, Sequence
+from functools import cached_property
 from typing import Any, NamedTuple
 
 from quorate.compiler import ir
@@ -59,12 +60,17 @@ class StableDigester(_Describer):
 
     def __init__(self, system: ir.System, declared: Mapping[str, Type], marked: Container[int] = ()) -> None:
         super().__init__()
-        self._system_sites = system.sites
+        self._system = system
+        self._declared = declared
         self._marked = marked
-        self.variables = [self.digest((name, kind, declared[name])) for name, kind in system.variables]
+
+    @cached_property
+    def variables(self) -> list[str]:
+        """The text that stands for each variable. A caller may assign its own."""
+        return [self.digest((name, kind, self._declared[name])) for name, kind in self._system.variables]
 
     def _describe_site(self, site: int) -> object:
-        return _site_kind(self._system_sites[site])
+        return _site_kind(self._system.sites[site])
 
     def _fields(self, node: Any) -> dict[str, object]:
         fields = super()._fields(node)

@@ -57,7 +57,7 @@ def _is_standard(function: Any) -> bool:
         if issubclass(function, BaseException) or (issubclass(function, enum.Enum) and len(function)):
             return False
         # A subclass of `list` inherits a standard constructor. A dataclass or a named tuple has its own.
-        constructors = {function.__new__, function.__init__} - {object.__new__, object.__init__}  # type: ignore[misc]
+        constructors = {function.__new__, function.__init__} - {object.__new__, object.__init__}
         return any(map(_is_standard, constructors))
     function = getattr(function, "__func__", function)
     module = (function if isinstance(function, FunctionType) else type(function)).__module__ or ""
@@ -97,7 +97,7 @@ def _parts(value: Any) -> Iterable[Any]:
         case Mapping():
             return value.items()
         case RecordValue():
-            return value._items  # type: ignore[no-any-return]
+            return value._items
         case RecordObject():
             return vars(value).values()
         case Compound() | MappingView() if isinstance(value, Iterable):

@@ -186,7 +186,7 @@ def callee(function: Any) -> Any:
     if function is operator.iadd or function is operator.iconcat:
         return _add_in_place
     if function is operator.ior:
-        return lambda left, right, /: function(left, _pairs(right) if isinstance(left, dict) else right)
+        return _or_in_place
     if is_reflective(function):
         return functools.partial(call_reflective, function)
     if function is type:
@@ -263,6 +263,11 @@ def iterated(value: Any) -> Any:
 
 def _add_in_place(left: Any, right: Any, /) -> Any:
     left += iterated(right) if isinstance(left, list | deque | UserList) else right
+    return left
+
+
+def _or_in_place(left: Any, right: Any, /) -> Any:
+    left |= _pairs(right) if isinstance(left, dict | UserDict) else right
     return left
 
 

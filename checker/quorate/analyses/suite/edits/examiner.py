@@ -187,6 +187,7 @@ class _ClassExaminer:
         self.previous = next((previous for previous in versions if not obstacles[previous]), None)
         self.obstacle = obstacles[versions[0]]
         self.instances = cache(self._load)
+        self.properties = cache(self._list_properties)
         self.has_compared_starts = True
 
     def _find_obstacle(self, previous: PreviousVersions) -> str:
@@ -222,6 +223,10 @@ class _ClassExaminer:
         if any(values[1].get(name, value) != value for name, value in values[0].items()):
             raise LoadError("a parameter has another default")
         return InstancePair(with_history(old), with_history(new), item.code.renamed_variables)
+
+    def _list_properties(self, item: _RecordedCheck) -> tuple[dict[str, Property], dict[str, Property]]:
+        pair = self.instances(item)
+        return _properties_by_name(pair.old), _properties_by_name(pair.new)
 
     def examine(self) -> list[EditFindings]:
         if self.previous is None:
@@ -325,7 +330,7 @@ class _ClassExaminer:
                 continue
             with suppress(LoadError, UsageError):
                 pair = self.instances(item)
-                old, new = (_find_property(model, claim.subject.name) for model in (pair.old, pair.new))
+                old, new = (declared.get(claim.subject.name) for declared in self.properties(item))
                 # Between an update and its commit, git has an older property than the baseline.
                 if old and new and compiles_differently(pair, old, new) and self._has_recorded(item, claim):
                     yield claim
@@ -386,7 +391,7 @@ class _ClassExaminer:
         diff: tuple[str, ...] = ()
         try:
             pair = self.instances(item)
-            old, new = (_find_property(model, name) for model in (pair.old, pair.new))
+            old, new = (declared.get(name) for declared in self.properties(item))
             if not self._has_recorded(item, claim) or old is None or new is None:
                 return name, PropertyEdit(obstacle=self.previous.explain_other_code(item.outcome.check))
             sources = SourcePair(FunctionSource(pair.old), FunctionSource(pair.new), pair.renamed)
@@ -431,6 +436,7 @@ def _has_other_steps(item: _RecordedCheck) -> bool:
     return bool(compare_counts(item.outcome, item.record).differences)
 
 
-def _find_property(model: Model, name: str) -> Property | None:
+def _properties_by_name(model: Model) -> dict[str, Property]:
+    """Return the properties and lemmas of a model. If two have one name, the first counts."""
     declared = (*model._meta.model_properties(), *model._meta.model_lemmas())
-    return next((prop for prop in declared if prop.name == name), None)
+    return {prop.name: prop for prop in reversed(declared)}
