@@ -20,7 +20,7 @@ import bisect, collections, copy, dataclasses, functools, heapq, itertools, math
 from collections import deque
 from functools import Placeholder, partial
 from types import MappingProxyType
-from typing import Literal, get_args
+from typing import Literal, NewType, get_args
 from quorate import *
 
 def first(items):
@@ -117,6 +117,7 @@ elif self.x == 1:
         "self.x = first(operator.ior({}, {(1, 0), (2, 0)}))",
         "groups = [frozenset({1, 4}), frozenset({2, 3})]\ngroups.sort(key=tuple)\nself.x = min(groups[0])",
         "self.x = 2 - bisect.bisect([frozenset({1, 3})], (2,), key=tuple)",
+        "counts = collections.Counter()\ncounts.subtract({1, 2})\nself.x = first(counts)",
         "queue = deque()\nqueue += {1, 2}\nself.x = queue[0]",
         "pair = a, b = {1, 2}\nself.x = a",
         "items = [0]\npair = items[:] = {1, 2}\nself.x = items[0]",
@@ -175,7 +176,6 @@ Pair = collections.namedtuple("Pair", "low high")"""
         "collections.UserList(group)",
         "Stack(group)",
         "int.from_bytes(group)",
-        "collections.Counter().subtract(group)",
         "[].__iadd__(group)",
     ],
 )
@@ -206,6 +206,15 @@ def test_any_other_reader_of_a_set_is_refused(group, use):
         "frozenset[bool](group)",
         "Quorum(group)",
         "math.prod(group)",
+        'NewType("Votes", set)(group)',
+        'object.__setattr__(Box(0), "content", group)',
+        "functools.reduce(frozenset.union, [frozenset(group), group])",
+        *(
+            f"{kind.__name__}(group).{name}(group)"
+            for kind in (set, frozenset)
+            for name in dir(kind)
+            if name.startswith("is") or name in ("difference", "intersection", "symmetric_difference", "union")
+        ),
         "[]\nseen.append(seen)\nseen = repr(seen)",
         '0\ntry:\n    raise ValueError(f"no quorum in {group}", group)\nexcept ValueError:\n    pass',
     ],

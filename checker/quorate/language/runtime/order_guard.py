@@ -25,7 +25,7 @@ from quorate.language.types.record_objects import RecordObject
 ORDER_INDEPENDENT = frozenset(
     {
         # Functions that inspect, copy or pass on a value.
-        *("assert_type", "bool", "callable", "cast", "issubclass", "len", "next"),
+        *("assert_type", "bool", "callable", "cast", "issubclass", "len", "next", "setattr"),
         *("ChainMap", "asdict", "astuple", "copy", "deepcopy", "fields", "is_dataclass", "partial", "replace"),
         # Methods of lists and dicts, to which a set is an element or a key.
         *("append", "appendleft", "count", "get", "index", "insert", "move_to_end", "pop", "remove", "setdefault"),

@@ -21,7 +21,7 @@ from types import (
     MethodType,
     SimpleNamespace,
 )
-from typing import Any
+from typing import Any, NewType
 
 from quorate.host.step_polling import tick
 from quorate.language.objects import containers
@@ -145,7 +145,7 @@ ITERATING_BUILTINS = (
 ENDLESS_ITERATORS = (itertools.count, itertools.cycle, itertools.repeat)
 LONG_ITERATORS = (combinations, combinations_with_replacement, permutations, product)
 ITERATING_MODULES = ("itertools", "heapq", "_heapq", "_bisect", "statistics")
-ITERATING_METHODS = ("extend", "extendleft", "fromkeys", "join", "update")
+ITERATING_METHODS = ("extend", "extendleft", "fromkeys", "join", "subtract", "update")
 ITERATED_ARGUMENTS = {
     "reduce": slice(1, 2),
     **dict.fromkeys(("fromkeys", "indexOf", "sum"), slice(1)),
@@ -161,7 +161,7 @@ def callee(function: Any) -> Any:
     of the state as the Python object that it stands for."""
     if tick(function) is any or function is all:
         return functools.partial(_test_elements, function)
-    if type(function) is CmpKey:
+    if type(function) in (CmpKey, NewType):
         return function
     # An indirect call gets the treatment of the direct call that it stands for.
     if type(function) is functools.partial:
@@ -199,7 +199,7 @@ def callee(function: Any) -> Any:
         return functools.partial(pop, owner)
     if str(name).startswith("__") and may_read_order(function):
         return functools.partial(_call_guarded, function)
-    if isinstance(owner, set | SetValue):
+    if isinstance(owner, set | frozenset | SetValue):
         return lambda *arguments: function(*map(_in_ignored_order, before_change(arguments)))
     if name == "update" and _takes_pairs(owner, function):
         return functools.partial(_call_with_pairs, function)
@@ -278,8 +278,8 @@ def _in_ignored_order(value: Any) -> Any:
 def _call_iterating(function: Callable[..., Any], /, *arguments: Any, **keywords: Any) -> Any:
     if key := keywords.get("key"):
         key = keywords["key"] = callee(key)
-    # The keywords of `Counter` and `update` name entries.
-    if function is not Counter and getattr(function, "__name__", "") != "update":
+    # The keywords of a `Counter` and of its methods name entries.
+    if callable_name(function) not in ("Counter", "subtract", "update"):
         keywords |= {name: iterated(keywords[name]) for name in ("data", "iterable") if name in keywords}
     if function in (min, max) and len(arguments) > 1:
         # `max(a, b)` returns one of its arguments instead of iterating over them.
