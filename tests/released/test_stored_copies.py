@@ -21,7 +21,9 @@ HERE = Path(__file__).parent
 RECORDER = runpy.run_path(str(HERE / "shipped_searches.py"))
 
 
-def unpack(search, target):
+def unpack(search, parent):
+    target = parent / "stored"
+    target.mkdir()
     with tarfile.open(HERE / "1.6.0" / RECORDER["ARCHIVE"]) as archive:
         for member in archive:
             if Path(member.name).parent.name == search:
@@ -30,11 +32,15 @@ def unpack(search, target):
 
 
 def resume(model_class, folder):
-    """Return the resumed search, and a fresh one to the same depth."""
+    """Return the resumed search, and a fresh one to the same depth.
+
+    The fresh search is on disk too, because one in memory does not count the transient states of `late=`.
+    """
     metadata = json.loads((folder / "search.json").read_text())
     options = {"properties": [name for name, _ in metadata["properties"]], "max_depth": 4, **metadata["options"]}
     model = instance_to_resume(model_class, folder, {})
-    return quorate.check(model, store=folder, resume=True, threads=1, **options), quorate.check(model, **options)
+    resumed = quorate.check(model, store=folder, resume=True, threads=1, **options)
+    return resumed, quorate.check(model, store=folder.with_name("fresh"), threads=1, **options)
 
 
 @pytest.fixture
@@ -75,8 +81,7 @@ def test_a_copy_of_a_model_is_refused_until_it_has_the_edit(tmp_path, rechecked_
     (tmp_path / "released.py").write_text(edited.replace("set(both)", "both"), encoding="utf-8")
     name = type(RECORDER["load_model"]("tombstones")).__name__
     released, corrected = (find_model(f"{tmp_path / file}:{name}") for file in ("released.py", "edited.py"))
-    (tmp_path / "search").mkdir()
-    folder = unpack("tombstones", tmp_path / "search")
+    folder = unpack("tombstones", tmp_path)
 
     with pytest.raises(quorate.LoadError) as refusal:
         resume(released, folder)
