@@ -52,11 +52,14 @@ LEFT_OUT = (
     *(f"quorate_reports/diagrams/{name}.py" for name in ("png", "sequence/mermaid", "sequence/text")),
     # It draws no state graphs, and writes no HTML reports.
     *("quorate/analyses/show/", "quorate_reports/diagrams/state_graph/", "quorate_reports/renderer.py"),
-    *(f"quorate_reports/html/{name}" for name in ("traces.py", "static/report.js", "templates/suite.html")),
+    *(f"quorate_reports/html/{name}" for name in ("traces.py", "timeline.py", "static/report.js")),
+    *(f"quorate_reports/html/templates/{name}.html" for name in ("report", "single_trace", "suite")),
+    # Only suites use these.
+    *("quorate/execution/divergence/lockstep.py", "quorate/language/derived/waivers.py"),
     *("quorate/host/pool.py", "quorate/language/loading/earlier_texts.py"),
     *("quorate/extensions/database/sql_sessions.py", "quorate_reports/extensions/database/"),
     *(f"quorate_reports/cli/{name}.py" for name in ("catalog", "command_table", "examples")),
-    "quorate_models/expected.toml",
+    *("quorate_models/catalog.toml", "quorate_models/expected.toml"),
     "quorate_models/suites",
     "quorate_reports/cli/completions",
     "quorate_reports/cli/language.md",
