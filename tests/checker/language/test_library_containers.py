@@ -246,6 +246,8 @@ def test_a_step_picks_from_a_set_of_named_objects(pair, name):
     "use",
     [
         'getattr(self, "he" + "lper")()',
+        'self.__getattribute__("helper")()',
+        'object.__getattribute__(self, "helper")()',
         'getattr(self, "LIMIT")',
         'getattr(M, "LIMIT")',
         'getattr(Box({1, 2}), "some")',
