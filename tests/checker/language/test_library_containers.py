@@ -125,6 +125,10 @@ elif self.x == 1:
         "self.x = first(collections.defaultdict(int, [{1, 2}]))",
         "keys = {}\nkeys.update([{1, 2}])\nself.x = first(keys)",
         "keys = {}\nkeys |= [{1, 2}]\nself.x = first(keys)",
+        "tables = [{}]\ntables[0] |= {(1, 0), (2, 0)}\nself.x = first(tables[0])",
+        "tables = [{}, {}]\nkeys = [1, 0]\ntables[keys.pop()] |= [{1, 2}]\nself.x = first(tables[0]) * len(keys)",
+        "chain = collections.ChainMap()\nchain |= {(1, 0), (2, 0)}\nself.x = first(chain)",
+        "view = collections.UserDict()\nview.data |= {(1, 0), (2, 0)}\nself.x = first(view)",
         "self.x = collections.defaultdict({1, 2}.pop)[0]",
         "self.x = list[int]({1, 2})[0]",
         'self.x = collections.namedtuple("Pair", "a b")._make({1, 2}).a',
@@ -173,7 +177,8 @@ Pair = collections.namedtuple("Pair", "low high")"""
         "str(ValueError(group))",
         "{}.__ior__({(0, 1), (1, 0)})",
         "operator.call(list, group)",
-        "collections.UserList(group)",
+        '0\ntry:\n    raise ValueError(f"{group}")\nexcept ValueError as error:\n    seen = str(error)',
+        '0\ntry:\n    raise ValueError(f"{first(group)}")\nexcept ValueError as error:\n    seen = error.args',
         "Stack(group)",
         "int.from_bytes(group)",
         "[].__iadd__(group)",
@@ -217,10 +222,32 @@ def test_any_other_reader_of_a_set_is_refused(group, use):
         ),
         "[]\nseen.append(seen)\nseen = repr(seen)",
         '0\ntry:\n    raise ValueError(f"no quorum in {group}", group)\nexcept ValueError:\n    pass',
+        '0\ntry:\n    raise ValueError(f"{sorted(group)}")\nexcept ValueError as error:\n    seen = str(error)',
+        '"{0:.2f} {{0.x}}".format(len(group))',
     ],
 )
 def test_a_function_that_ignores_the_order_gets_a_set(use):
     check(load(f"{GROUP}seen = {use}\nself.x = 1\nwhile False:\n    pass", CLASSES)).assert_holds()
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        "collections.UserList() + {1, 2}",
+        '{1, 2} + collections.UserString("")',
+        "Log() + {1, 2}",
+        'string.Formatter().format("{0.x}", self)',
+    ],
+)
+def test_a_class_that_bypasses_the_guards_is_refused(use):
+    result = check(load(f"seen = {use}\nself.x = 1", "class Log(collections.UserList):\n    pass"))
+    assert result.exit_code == Exit.MODEL_FAULT
+    assert "cannot be used in a model" in str(result)
+
+
+def test_a_constant_of_a_class_that_bypasses_the_guards_is_refused():
+    with pytest.raises(LoadError, match="T is a UserList"):
+        check(load("self.x = (T + {1, 2})[0]", "T = collections.UserList()"))
 
 
 def test_the_message_of_an_assertion_can_show_a_set():
@@ -256,6 +283,10 @@ def test_a_step_picks_from_a_set_of_named_objects(pair, name):
         'operator.attrgetter("content.some")(Box(Box({1, 2})))',
         'max([Box({1, 2})], key=operator.attrgetter("some"))',
         'operator.methodcaller("pop")({1, 2})',
+        '"{0.by_key}".format(self)',
+        '"{0:{1.LIMIT}}".format(0, self)',
+        '"{model.LIMIT}".format_map(dict(model=self))',
+        'str.format("{0.by_key}", self)',
     ],
 )
 def test_a_string_cannot_name_a_helper_or_a_constant(use):
@@ -313,6 +344,7 @@ def test_a_quantifier_that_unpacks_is_explained_as_a_whole():
             '@dataclasses.dataclass(frozen=True)\nclass A:\n    text: str\nT = A("3")',
             "(k for k in range(10) if A(str(k)) == T)",
         ),
+        ("def T():\n    pass\nT.size = 3", "[int(str(T.size))]"),
         ("T = (3).__eq__", "filter(T, range(10))"),
         ("T = functools.cmp_to_key(lambda a, b: (a == 3) - (b == 3))", "[max(range(10), key=T)]"),
         ('T = string.Template("3")', "[int(T.substitute())]"),

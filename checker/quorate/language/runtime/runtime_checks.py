@@ -297,6 +297,8 @@ class _RuntimeChecks(ast.NodeTransformer):
             case ast.AugAssign(ast.Name(name)):
                 target = ast.copy_location(ast.Name(name, ast.Load()), node.target)
                 node.value = call_hook("augment", node, target, node.value, ast.Constant(name))
+            case ast.AugAssign(ast.Attribute() | ast.Subscript() as place, ast.BitOr(), value):
+                node.value = call_hook("merged", node, _second_read(place), call_hook("before_change", node, value))
             case ast.AugAssign(_, operator):
                 hook = "iterated" if isinstance(operator, ast.Add) else "before_change"
                 node.value = call_hook(hook, node, node.value)
@@ -307,6 +309,8 @@ class _RuntimeChecks(ast.NodeTransformer):
                 node.msg = node.msg and _error_message(node.msg)
             case ast.Raise(ast.Call(_, arguments)):
                 arguments[:] = [_error_message(part) if isinstance(part, ast.JoinedStr) else part for part in arguments]
+            case ast.ExceptHandler(ast.expr() as kind, str(), body):
+                body.insert(0, ast.copy_location(ast.Expr(call_hook("reject_arbitrary_message", kind)), kind))
             case ast.If() | ast.IfExp():
                 node.test = self._condition(node.test)
             case ast.UnaryOp(ast.Not()):
@@ -324,6 +328,20 @@ class _RuntimeChecks(ast.NodeTransformer):
 
 def _iterates_over_value(target: ast.expr) -> bool:
     return isinstance(target, ast.Tuple | ast.List) or isinstance(getattr(target, "slice", None), ast.Slice)
+
+
+def _second_read(target: ast.Attribute | ast.Subscript) -> ast.expr:
+    """Make a target keep its owner and its key in locals. Return an expression that reads the target from those."""
+    owner = _name("__owner__", target)
+    target.value = _named("__owner__", target.value)
+    if isinstance(target, ast.Attribute):
+        return ast.copy_location(ast.Attribute(owner, target.attr), target)
+    target.slice = _named("__key__", target.slice)
+    return ast.copy_location(ast.Subscript(owner, _name("__key__", target)), target)
+
+
+def _named(name: str, value: ast.expr) -> ast.expr:
+    return ast.copy_location(ast.NamedExpr(ast.Name(name, ast.Store()), value), value)
 
 
 def _error_message(message: ast.expr) -> ast.expr:

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import builtins
-import contextvars
 import enum
 import functools
 import itertools
 import math
 import operator
-from collections import Counter, UserDict, UserList, deque
+from collections import ChainMap, Counter, UserDict, deque
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, Set, ValuesView
 from itertools import combinations, combinations_with_replacement, permutations, product
 from types import (
@@ -31,7 +30,14 @@ from quorate.language.objects.sharing import ACTIVE_HISTORY
 from quorate.language.objects.sharing import before_write as before_write
 from quorate.language.placeholders.values import read_constant as read_constant
 from quorate.language.python_types import enum_classes
-from quorate.language.runtime.order_guard import callable_name, may_read_order
+from quorate.language.runtime.order_guard import (
+    callable_name,
+    is_unguarded_class,
+    may_read_order,
+    reject_attribute_fields,
+)
+from quorate.language.runtime.order_guard import error_message as error_message
+from quorate.language.runtime.order_guard import reject_arbitrary_message as reject_arbitrary_message
 from quorate.language.runtime.order_guard import reject_sets as reject_sets
 from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
 from quorate.language.runtime.reflection import call_reflective, is_reflective
@@ -177,6 +183,8 @@ def callee(function: Any) -> Any:
         return lambda *arguments, **keywords: _polled(_call_iterating(function, *arguments, **keywords))
     if isinstance(function, GenericAlias):
         return callee(function.__origin__)
+    if is_unguarded_class(function):
+        raise ModelFault("type", f"{function.__name__} cannot be used in a model: use a list or a string")
     if _has_constructor_of(function, (set, frozenset)):
         return lambda *arguments: function(*map(_in_ignored_order, arguments))
     if _has_constructor_of(function, MAPPING_CLASSES) and not issubclass(function, Counter):
@@ -197,6 +205,8 @@ def callee(function: Any) -> Any:
     name = getattr(function, "__name__", None)
     if isinstance(owner, set) and name == "pop":
         return functools.partial(pop, owner)
+    if isinstance(owner, str) and name in ("format", "format_map"):
+        reject_attribute_fields(owner)
     if str(name).startswith("__") and may_read_order(function):
         return functools.partial(_call_guarded, function)
     if isinstance(owner, set | frozenset | SetValue):
@@ -262,13 +272,19 @@ def iterated(value: Any) -> Any:
 
 
 def _add_in_place(left: Any, right: Any, /) -> Any:
-    left += iterated(right) if isinstance(left, list | deque | UserList) else right
+    left += iterated(right) if isinstance(left, list | deque) else right
     return left
 
 
 def _or_in_place(left: Any, right: Any, /) -> Any:
-    left |= _pairs(right) if isinstance(left, dict | UserDict) else right
+    left |= merged(left, right)
     return left
+
+
+def merged(target: Any, operand: Any) -> Any:
+    """Return the right side of `|=`. A dict also takes pairs, whose order becomes that of its keys."""
+    takes_pairs = isinstance(target, dict | UserDict | ChainMap)
+    return _pairs(operand) if takes_pairs else operand
 
 
 def _in_ignored_order(value: Any) -> Any:
@@ -307,12 +323,9 @@ def augment(target: Any, operand: Any, name: str) -> Any:
         raise ModelFault("type", f"{message}: call a method of {name}, or assign it a new value")
     before_change(None)
     before_write(target)
-    if isinstance(target, list | deque | UserList):
+    if isinstance(target, list | deque):
         return list(operand) if isinstance(operand, SeqValue) else iterated(operand)
-    if isinstance(target, dict | UserDict):
-        # `|=` also takes pairs, whose order becomes that of the keys.
-        return _pairs(operand)
-    return set(operand) if isinstance(target, set) and isinstance(operand, SetValue) else operand
+    return set(operand) if isinstance(target, set) and isinstance(operand, SetValue) else merged(target, operand)
 
 
 # -- picks
@@ -326,13 +339,6 @@ def before_change(operand: Any) -> Any:
         # The left side of `-=` or `|=` is not known here.
         history.changed_cells()
     return operand
-
-
-def error_message(evaluate: Callable[[], Any]) -> Any:
-    """Evaluate the message of a failed `assert` or of a `raise`, which may show a set in any one order."""
-    context = contextvars.copy_context()
-    context.run(ACTIVE_RUN.set, None)
-    return context.run(evaluate)
 
 
 def pop(items: Any) -> Any:
