@@ -178,7 +178,10 @@ Pair = collections.namedtuple("Pair", "low high")"""
         "{}.__ior__({(0, 1), (1, 0)})",
         "operator.call(list, group)",
         '0\ntry:\n    raise ValueError(f"{group}")\nexcept ValueError as error:\n    seen = str(error)',
-        '0\ntry:\n    raise ValueError(f"{first(group)}")\nexcept ValueError as error:\n    seen = error.args',
+        "collections.UserList(group)",
+        "collections.UserList() + group",
+        'group + collections.UserString("")',
+        "operator.add(collections.UserList(), group)",
         "Stack(group)",
         "int.from_bytes(group)",
         "[].__iadd__(group)",
@@ -221,7 +224,7 @@ def test_any_other_reader_of_a_set_is_refused(group, use):
             if name.startswith("is") or name in ("difference", "intersection", "symmetric_difference", "union")
         ),
         "[]\nseen.append(seen)\nseen = repr(seen)",
-        '0\ntry:\n    raise ValueError(f"no quorum in {group}", group)\nexcept ValueError:\n    pass',
+        '0\ntry:\n    raise ValueError("no quorum", group)\nexcept ValueError:\n    pass',
         '0\ntry:\n    raise ValueError(f"{sorted(group)}")\nexcept ValueError as error:\n    seen = str(error)',
         '"{0:.2f} {{0.x}}".format(len(group))',
     ],
@@ -231,23 +234,43 @@ def test_a_function_that_ignores_the_order_gets_a_set(use):
 
 
 @pytest.mark.parametrize(
-    "use",
+    ("constants", "body"),
     [
-        "collections.UserList() + {1, 2}",
-        '{1, 2} + collections.UserString("")',
-        "Log() + {1, 2}",
-        'string.Formatter().format("{0.x}", self)',
+        ("class Log(collections.UserList):\n    pass", "log = Log()\nlog += {1, 2}\nself.x = log[0]"),
+        (
+            "class Tally(dict):\n    def __ior__(self, voters):\n        return len(voters)",
+            "tallies = [Tally()]\ntallies[0] |= {1, 2}\nself.x = tallies[0]",
+        ),
+        (
+            "",
+            'group = {1, 2}\ntry:\n    raise KeyError(f"{group.pop()}")\nexcept KeyError:\n    self.x = 3 - min(group)',
+        ),
+        ("def T():\n    pass\nT.pick = first", "self.x = T.pick({1, 2})"),
     ],
 )
-def test_a_class_that_bypasses_the_guards_is_refused(use):
-    result = check(load(f"seen = {use}\nself.x = 1", "class Log(collections.UserList):\n    pass"))
-    assert result.exit_code == Exit.MODEL_FAULT
-    assert "cannot be used in a model" in str(result)
+def test_code_of_the_users_gets_every_order(constants, body):
+    check(load(body, constants)).assert_violates("ok")
 
 
-def test_a_constant_of_a_class_that_bypasses_the_guards_is_refused():
-    with pytest.raises(LoadError, match="T is a UserList"):
-        check(load("self.x = (T + {1, 2})[0]", "T = collections.UserList()"))
+@pytest.mark.parametrize("size", [1, 2])
+def test_a_map_of_the_state_takes_a_set_of_pairs_in_every_order(size):
+    body = """\
+def merge(table, pairs):
+    table |= pairs
+merge(self.by_key, {(True, frozenset({True})), (True, frozenset({False, True}))})"""
+    check(load(body, "", f"len(self.by_key[True]) != {size}")).assert_violates("ok")
+
+
+def test_a_step_cannot_change_an_attribute_of_a_function():
+    body = "seen = first.seen\nseen.append(1)\nself.x = 2 if len(seen) == 50 else 1"
+    with pytest.raises(LoadError, match="changes first"):
+        check(load(body, "first.seen = []"))
+
+
+@pytest.mark.parametrize("call", ["T({1, 2})", "int(str(T({1, 2})))"])
+def test_a_function_that_dispatches_by_type_is_refused(call):
+    with pytest.raises(LoadError):
+        check(load(f"self.x = {call}", "T = functools.singledispatch(first)"))
 
 
 def test_the_message_of_an_assertion_can_show_a_set():
@@ -287,6 +310,7 @@ def test_a_step_picks_from_a_set_of_named_objects(pair, name):
         '"{0:{1.LIMIT}}".format(0, self)',
         '"{model.LIMIT}".format_map(dict(model=self))',
         'str.format("{0.by_key}", self)',
+        'string.Formatter().format("{0.by_key}", self)',
     ],
 )
 def test_a_string_cannot_name_a_helper_or_a_constant(use):
@@ -345,6 +369,10 @@ def test_a_quantifier_that_unpacks_is_explained_as_a_whole():
             "(k for k in range(10) if A(str(k)) == T)",
         ),
         ("def T():\n    pass\nT.size = 3", "[int(str(T.size))]"),
+        ("def T():\n    pass\nT.size = 3", '[getattr(T, "size")]'),
+        ("T = partial(max, 1)\nT.size = 3", "[int(str(T.size))]"),
+        ('def T():\n    "3"', "[int(T.__doc__)]"),
+        ("def base():\n    return 3\nT = functools.wraps(base)(lambda: 0)", "[int(str(T.__wrapped__()))]"),
         ("T = (3).__eq__", "filter(T, range(10))"),
         ("T = functools.cmp_to_key(lambda a, b: (a == 3) - (b == 3))", "[max(range(10), key=T)]"),
         ('T = string.Template("3")', "[int(T.substitute())]"),

@@ -245,11 +245,12 @@ def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
         if id(value) in seen or isinstance(value, Declaration):
             continue
         seen[id(value)] = value
+        pending += _referents(value)
         if not isinstance(value, FunctionType):
             for name, item in user_attributes(value):
                 is_used = name in names or (name.startswith("__") and not isinstance(value, ModuleType))
                 (pending if is_used else unused[name]).append(item)
-            pending += [*member_functions(value), *_referents(value)]
+            pending += member_functions(value)
         # A class keeps its annotations in a function, which no step runs.
         elif not is_library_function(value) and value.__name__ != "__annotate__":
             functions.append(value)

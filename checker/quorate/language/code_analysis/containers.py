@@ -1,6 +1,7 @@
-"""The objects that a container of the standard library refers to. A `partial` or a type alias counts as a container.
+"""The objects that a container of the standard library refers to.
 
-Several analyses search a model's constants for functions and mutable objects, which any container could hide.
+Several analyses search a model's constants for functions and mutable objects, which any container could hide. So a
+`partial`, a type alias and a function with attributes also count as containers.
 """
 
 from __future__ import annotations
@@ -9,10 +10,19 @@ import functools
 from collections import UserList, deque
 from collections.abc import Mapping
 from string.templatelib import Interpolation, Template
+from types import FunctionType
 from typing import Any, TypeAliasType
 
 MAPPING_MODULES = ("builtins", "collections")
 """The modules of the standard mappings that do not derive from `dict`, such as `frozendict` and `ChainMap`."""
+INTERNAL_ATTRIBUTES = ("__", "_quorate")
+"""The prefixes of the attributes that Python and Quorate keep on a function."""
+
+
+def function_attributes(value: Any) -> dict[str, Any]:
+    """Return what is stored on a function or a `partial`, as by `quorum.size = 2`."""
+    stored = vars(value) if isinstance(value, FunctionType | functools.partial) else {}
+    return {name: item for name, item in stored.items() if not name.startswith(INTERNAL_ATTRIBUTES)}
 
 
 def is_plain_mapping(value: Any) -> bool:
@@ -26,7 +36,9 @@ def contained_values(value: Any) -> list[Any] | None:
         case list() | tuple() | set() | frozenset() | deque() | UserList() | Template():
             return list(value)
         case functools.partial():
-            return [value.func, *value.args, *value.keywords.values()]
+            return [value.func, *value.args, *value.keywords.values(), *function_attributes(value).values()]
+        case FunctionType():
+            return [*function_attributes(value).values()] or None
         case Interpolation():
             return [value.value, value.conversion, value.format_spec]
         case TypeAliasType():

@@ -9,15 +9,13 @@ is known to ignore the order. The same goes for converting a set to text, as `st
 from __future__ import annotations
 
 import enum
-import string
 import sys
-from collections import UserList, UserString
-from collections.abc import Callable, Iterable, Mapping, MappingView
+from collections.abc import Iterable, Mapping, MappingView
 from types import BuiltinMethodType, FunctionType, MethodType, MethodWrapperType
 from typing import Any
 
 from quorate.language.code_analysis.containers import contained_values
-from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
+from quorate.language.runtime.picks import ACTIVE_RUN
 from quorate.language.runtime.set_order import is_unordered
 from quorate.language.source.locations import is_library_module
 from quorate.language.types import Compound, ModelFault, RecordValue
@@ -38,13 +36,6 @@ ORDER_INDEPENDENT = frozenset(
     }
 )
 """The names of the callables that ignore the order of an argument. "or" stands for both `or_` and `__or__`."""
-
-UNGUARDED_CLASSES = (UserList, UserString, string.Formatter)
-"""These classes can reach a set through `+` or through an attribute's name, where no guard sees it."""
-
-
-def is_unguarded_class(value: Any) -> bool:
-    return isinstance(value, type) and issubclass(value, UNGUARDED_CLASSES)
 
 
 def callable_name(function: Any) -> str:
@@ -80,52 +71,8 @@ def reject_sets(value: Any, reader: str = "this text") -> Any:
     Outside a step or a property that tries the orders of its sets, nothing is rejected.
     """
     if ACTIVE_RUN.get() is not None and _has_several_orders(value):
-        reject_text(f"{reader} may depend on the order of a set: use sorted(...) or list(...) of the set")
+        raise ModelFault("pick", f"{reader} may depend on the order of a set: use sorted(...) or list(...) of the set")
     return value
-
-
-def reject_attribute_fields(template: str) -> None:
-    """Reject a format string such as "{0.votes}", which could read a set or run a helper."""
-    for _, field, specification, _ in string.Formatter().parse(template):
-        if "." in (field or ""):
-            reject_text(f"Quorate cannot follow a format string to {field}: write an f-string")
-        reject_attribute_fields(specification or "")
-
-
-def reject_text(reason: str) -> None:
-    """Raise ModelFault for text that depends on more than the state, unless it is for the message of an error."""
-    match ACTIVE_RUN.get():
-        case MessageRun() as run:
-            run.is_arbitrary = True
-        case PickRun():
-            raise ModelFault("pick", reason)
-
-
-class MessageRun(PickRun):
-    """The evaluation of an error's message, which shows each set in ascending order."""
-
-    is_arbitrary = False
-
-    def decide(self, count: int) -> int:
-        self.is_arbitrary |= count > 1
-        return 0
-
-
-def error_message(evaluate: Callable[[], Any]) -> Any:
-    """Evaluate the message of a failed `assert` or of a `raise`, which may show a set in any one order."""
-    run = ACTIVE_RUN.get()
-    message_run = MessageRun(None)
-    with ACTIVE_RUN.set(message_run):
-        message = evaluate()
-    if run is not None:
-        run.has_arbitrary_message |= message_run.is_arbitrary
-    return message
-
-
-def reject_arbitrary_message() -> None:
-    """Reject a handler that names its exception, and so could read a message that shows a set."""
-    if (run := ACTIVE_RUN.get()) is not None and run.has_arbitrary_message:
-        reject_text("this error may depend on the order of a set: use sorted(...) in its message")
 
 
 def _has_several_orders(value: Any) -> bool:

@@ -62,8 +62,6 @@ class PickRun:
         self.position = 0
         self.consumers: list[tuple[Any, int] | None] = []
         """An entry for each `min` or `max` in progress: the set and the position that its last item is from."""
-        self.has_arbitrary_message = False
-        """True once an error has been raised with a message that shows a set in one of several orders."""
         self._orders: dict[int, tuple[Any, frozenset[Any], dict[int, set[int]]]] = {}
 
     def forget_changed_sets(self) -> None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import enum
 import operator
+import string
 import sys
 from collections.abc import Callable
 from types import ModuleType
@@ -16,6 +17,7 @@ from typing import Any
 
 from quorate.language.declarations import Declaration
 from quorate.language.params import Expression
+from quorate.language.runtime.picks import ACTIVE_RUN
 from quorate.language.source.locations import is_library_module
 from quorate.language.types import ModelFault
 from quorate.language.types.python_classes import field_names, is_data_class
@@ -46,6 +48,14 @@ def call_reflective(function: Callable[..., Any], owner: Any, /, *arguments: Any
                 raise ModelFault("type", f"Quorate cannot follow a string to {name}: write .{name} in the code")
             part = getattr(part, name, None)
     return function(owner, *arguments)
+
+
+def reject_attribute_fields(template: str) -> None:
+    """Raise ModelFault for a format string such as "{0.votes}", except in the message of a failed `assert`."""
+    for _, field, specification, _ in string.Formatter().parse(template):
+        if "." in (field or "") and ACTIVE_RUN.get() is not None:
+            raise ModelFault("type", f"Quorate cannot follow a format string to {field}: write an f-string")
+        reject_attribute_fields(specification or "")
 
 
 def _is_defined_by_user(owner: Any, name: str) -> bool:

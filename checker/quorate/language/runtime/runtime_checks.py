@@ -259,6 +259,12 @@ class _RuntimeChecks(ast.NodeTransformer):
         is_negated = isinstance(operator, NEGATED_COMPARISONS)
         return ast.copy_location(ast.UnaryOp(ast.Not(), result), node) if is_negated else result
 
+    def visit_BinOp(self, node: ast.BinOp) -> ast.AST:
+        self.generic_visit(node)
+        has_literal = isinstance(node.left, ast.Constant) or isinstance(node.right, ast.Constant)
+        is_sum = isinstance(node.op, ast.Add) and not has_literal
+        return call_hook("add", node, node.left, node.right) if is_sum else node
+
     def visit_Call(self, node: ast.Call) -> ast.AST:
         self.generic_visit(node)
         match node:
@@ -307,10 +313,6 @@ class _RuntimeChecks(ast.NodeTransformer):
             case ast.Assert():
                 node.test = self._condition(node.test, "claim")
                 node.msg = node.msg and _error_message(node.msg)
-            case ast.Raise(ast.Call(_, arguments)):
-                arguments[:] = [_error_message(part) if isinstance(part, ast.JoinedStr) else part for part in arguments]
-            case ast.ExceptHandler(ast.expr() as kind, str(), body):
-                body.insert(0, ast.copy_location(ast.Expr(call_hook("reject_arbitrary_message", kind)), kind))
             case ast.If() | ast.IfExp():
                 node.test = self._condition(node.test)
             case ast.UnaryOp(ast.Not()):

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import builtins
+import contextvars
 import enum
 import functools
 import itertools
 import math
 import operator
-from collections import ChainMap, Counter, UserDict, deque
-from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, Set, ValuesView
+import string
+from collections import ChainMap, Counter, UserDict, UserList, UserString, deque
+from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, MutableSequence, Set, ValuesView
 from itertools import combinations, combinations_with_replacement, permutations, product
 from types import (
     BuiltinFunctionType,
@@ -23,6 +25,7 @@ from types import (
 from typing import Any, NewType
 
 from quorate.host.step_polling import tick
+from quorate.language.code_analysis.call_graph import is_library_function
 from quorate.language.objects import containers
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.declared_types import object_type
@@ -30,17 +33,10 @@ from quorate.language.objects.sharing import ACTIVE_HISTORY
 from quorate.language.objects.sharing import before_write as before_write
 from quorate.language.placeholders.values import read_constant as read_constant
 from quorate.language.python_types import enum_classes
-from quorate.language.runtime.order_guard import (
-    callable_name,
-    is_unguarded_class,
-    may_read_order,
-    reject_attribute_fields,
-)
-from quorate.language.runtime.order_guard import error_message as error_message
-from quorate.language.runtime.order_guard import reject_arbitrary_message as reject_arbitrary_message
+from quorate.language.runtime.order_guard import callable_name, may_read_order
 from quorate.language.runtime.order_guard import reject_sets as reject_sets
 from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
-from quorate.language.runtime.reflection import call_reflective, is_reflective
+from quorate.language.runtime.reflection import call_reflective, is_reflective, reject_attribute_fields
 from quorate.language.runtime.set_order import (
     Comprehension,
     UnorderedMessages,
@@ -183,14 +179,14 @@ def callee(function: Any) -> Any:
         return lambda *arguments, **keywords: _polled(_call_iterating(function, *arguments, **keywords))
     if isinstance(function, GenericAlias):
         return callee(function.__origin__)
-    if is_unguarded_class(function):
-        raise ModelFault("type", f"{function.__name__} cannot be used in a model: use a list or a string")
     if _has_constructor_of(function, (set, frozenset)):
         return lambda *arguments: function(*map(_in_ignored_order, arguments))
     if _has_constructor_of(function, MAPPING_CLASSES) and not issubclass(function, Counter):
         return functools.partial(_call_with_pairs, function)
     if function is reversed:
         return lambda items: reversed(list(items) if isinstance(items, KeysView | ValuesView | ItemsView) else items)
+    if function is operator.add or function is operator.concat:
+        return add
     if function is operator.iadd or function is operator.iconcat:
         return _add_in_place
     if function is operator.ior:
@@ -205,8 +201,10 @@ def callee(function: Any) -> Any:
     name = getattr(function, "__name__", None)
     if isinstance(owner, set) and name == "pop":
         return functools.partial(pop, owner)
-    if isinstance(owner, str) and name in ("format", "format_map"):
-        reject_attribute_fields(owner)
+    if isinstance(owner, string.Formatter):
+        raise ModelFault("type", "Quorate cannot follow string.Formatter: write an f-string")
+    if isinstance(owner, str | UserString) and name in ("format", "format_map"):
+        reject_attribute_fields(str(owner))
     if str(name).startswith("__") and may_read_order(function):
         return functools.partial(_call_guarded, function)
     if isinstance(owner, set | frozenset | SetValue):
@@ -271,9 +269,28 @@ def iterated(value: Any) -> Any:
     return in_any_order(value) if is_unordered(value) else _polled(value)
 
 
+def add(left: Any, right: Any, /) -> Any:
+    """Evaluate `left + right`. A `UserList` or a `UserString` would convert a set on either side."""
+    if type(left) is int and type(right) is int:
+        return left + right
+    for wrapper, other in (left, right), (right, left):
+        if isinstance(wrapper, UserList | UserString) and not isinstance(other, list | UserList):
+            reject_sets(other, "this sum")
+    return left + right
+
+
 def _add_in_place(left: Any, right: Any, /) -> Any:
-    left += iterated(right) if isinstance(left, list | deque) else right
+    left += iterated(right) if _extends_in_order(left) else right
     return left
+
+
+def _extends_in_order(target: Any) -> bool:
+    """Return True if `+=` runs library code that iterates over the right side."""
+    return isinstance(target, MutableSequence) and not _is_users(type(target).__iadd__)
+
+
+def _is_users(method: Any) -> bool:
+    return isinstance(method, FunctionType) and not is_library_function(method)
 
 
 def _or_in_place(left: Any, right: Any, /) -> Any:
@@ -283,7 +300,7 @@ def _or_in_place(left: Any, right: Any, /) -> Any:
 
 def merged(target: Any, operand: Any) -> Any:
     """Return the right side of `|=`. A dict also takes pairs, whose order becomes that of its keys."""
-    takes_pairs = isinstance(target, dict | UserDict | ChainMap)
+    takes_pairs = isinstance(target, dict | UserDict | ChainMap) and not _is_users(type(target).__ior__)
     return _pairs(operand) if takes_pairs else operand
 
 
@@ -323,8 +340,10 @@ def augment(target: Any, operand: Any, name: str) -> Any:
         raise ModelFault("type", f"{message}: call a method of {name}, or assign it a new value")
     before_change(None)
     before_write(target)
-    if isinstance(target, list | deque):
+    if isinstance(target, list) or _extends_in_order(target):
         return list(operand) if isinstance(operand, SeqValue) else iterated(operand)
+    if isinstance(target, UserString):
+        return reject_sets(operand)
     return set(operand) if isinstance(target, set) and isinstance(operand, SetValue) else merged(target, operand)
 
 
@@ -339,6 +358,13 @@ def before_change(operand: Any) -> Any:
         # The left side of `-=` or `|=` is not known here.
         history.changed_cells()
     return operand
+
+
+def error_message(evaluate: Callable[[], Any]) -> Any:
+    """Evaluate the message of a failed `assert`, which no model can catch. It may show a set in any one order."""
+    context = contextvars.copy_context()
+    context.run(ACTIVE_RUN.set, None)
+    return context.run(evaluate)
 
 
 def pop(items: Any) -> Any:
