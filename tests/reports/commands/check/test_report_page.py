@@ -23,7 +23,7 @@ from quorate_reports.html.state_table import build_state_tables
 RESULTS = ["holding", "bounded", "beside", "stopped", "violated"]
 VOID = {"meta", "link", "input", "br", "img"}
 MEGABYTE = 1_000_000
-HOSTILE = "</script><script>alert(1)</script><img src=x onerror=alert(1)>\"'&{{ 7 * 7 }}"
+HOSTILE = "</script><script>alert(1)</script><img src=x onerror=alert(1)>\"'&{{ 7 ** 20 }}"
 
 
 class Elements(HTMLParser):
@@ -169,9 +169,7 @@ def test_html_in_model_strings_is_escaped(violated, trace):
     elements = Elements(text)
     assert len(elements.all("script")) == 2
     assert elements.all("img") == []
-    # A coordinate in the diagram may be 49 by chance.
-    body = re.sub(r"<(?:path|rect|text|circle)\b[^>]*>", "", text.partition("<body>")[2].partition("<script>")[0])
-    assert not re.search(r"\b49\b", body)
+    assert str(7**20) not in text
     [embedded_trace] = embedded(text).values()
     assert embedded_trace["steps"] == trace_to_data(hostile)["steps"]
 
