@@ -13,10 +13,11 @@ from quorate.analyses.suite.checks import ProofCheck
 from quorate.analyses.suite.shipped import resolve_suite
 from quorate.language.loading.finder import find_model
 
-# cvc5's resource limits do not depend on the machine's load. Each strategy proves queries that the other does not.
+# cvc5's resource limits do not depend on the machine's load. Each strategy proves queries that the others do not.
 STRATEGIES = [
     {"rlimit-per": "100000"},
     {"rlimit-per": "500000", "cbqi": "false", "user-pat": "strict"},
+    {"rlimit-per": "500000", "cbqi": "false", "term-db-mode": "all"},
     {"rlimit-per": "1000000"},
 ]
 
@@ -59,7 +60,8 @@ def refuted_queries(suite, folder):
 def test_cvc5_confirms_every_query(suite, at_least, tmp_path):
     queries = refuted_queries(suite, tmp_path)
     assert len(queries) >= at_least
-    assert [name for name, script in queries.items() if second_opinion(script) != "unsat"] == []
+    answers = {name: second_opinion(script) for name, script in queries.items()}
+    assert {name: answer for name, answer in answers.items() if answer != "unsat"} == {}
 
 
 @pytest.mark.slow
