@@ -30,7 +30,7 @@ ORDER_INDEPENDENT = frozenset(
         # Methods of lists and dicts, to which a set is an element or a key.
         *("append", "appendleft", "count", "get", "index", "insert", "move_to_end", "pop", "remove", "setdefault"),
         # Operators, and commutative folds.
-        *("add", "and", "concat", "fsum", "iand", "isdisjoint", "isub", "ixor", "mul", "or", "prod", "sub", "xor"),
+        *("and", "fsum", "iand", "isdisjoint", "isub", "ixor", "mul", "or", "prod", "sub", "xor"),
         *("contains", "countOf", "eq", "ge", "gt", "is", "is_not", "le", "lt", "ne", "not", "truth"),
         *("delitem", "getitem", "itemgetter"),
     }

@@ -305,9 +305,11 @@ class _RuntimeChecks(ast.NodeTransformer):
                 node.value = call_hook("augment", node, target, node.value, ast.Constant(name))
             case ast.AugAssign(ast.Attribute() | ast.Subscript() as place, ast.BitOr(), value):
                 node.value = call_hook("merged", node, _second_read(place), call_hook("before_change", node, value))
-            case ast.AugAssign(_, operator):
-                hook = "iterated" if isinstance(operator, ast.Add) else "before_change"
-                node.value = call_hook(hook, node, node.value)
+            case ast.AugAssign(ast.Attribute() | ast.Subscript() as place, ast.Add(), value):
+                if not isinstance(value, ast.Constant):
+                    node.value = call_hook("addend", node, _second_read(place), call_hook("iterated", node, value))
+            case ast.AugAssign():
+                node.value = call_hook("before_change", node, node.value)
             case ast.Attribute(ctx=ast.Store() | ast.Del()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
                 node.value = call_hook("before_write", node.value, node.value)
             case ast.Assert():

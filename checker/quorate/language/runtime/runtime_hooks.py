@@ -187,6 +187,8 @@ def callee(function: Any) -> Any:
         return lambda items: reversed(list(items) if isinstance(items, KeysView | ValuesView | ItemsView) else items)
     if function is operator.add or function is operator.concat:
         return add
+    if function is itertools.accumulate:
+        return lambda iterable, func=None, **keywords: _call_iterating(function, iterable, func or add, **keywords)
     if function is operator.iadd or function is operator.iconcat:
         return _add_in_place
     if function is operator.ior:
@@ -270,26 +272,29 @@ def iterated(value: Any) -> Any:
 
 
 def add(left: Any, right: Any, /) -> Any:
-    """Evaluate `left + right`. A `UserList` or a `UserString` would convert a set on either side."""
-    if type(left) is int and type(right) is int:
-        return left + right
-    for wrapper, other in (left, right), (right, left):
-        if isinstance(wrapper, UserList | UserString) and not isinstance(other, list | UserList):
-            reject_sets(other, "this sum")
-    return left + right
+    return left + addend(left, right)
+
+
+def addend(left: Any, right: Any) -> Any:
+    """Return the right side of `+` or `+=`. Reject a set that a `UserList` or a `UserString` would convert."""
+    if type(left) is not int:
+        for wrapper, other in (left, right), (right, left):
+            if isinstance(wrapper, UserString) or (isinstance(wrapper, UserList) and is_unordered(other)):
+                reject_sets(other, "this addition")
+    return right
 
 
 def _add_in_place(left: Any, right: Any, /) -> Any:
-    left += iterated(right) if _extends_in_order(left) else right
+    left += iterated(right) if _extends_in_order(left) else addend(left, right)
     return left
 
 
 def _extends_in_order(target: Any) -> bool:
     """Return True if `+=` runs library code that iterates over the right side."""
-    return isinstance(target, MutableSequence) and not _is_users(type(target).__iadd__)
+    return isinstance(target, MutableSequence) and not _is_user_function(type(target).__iadd__)
 
 
-def _is_users(method: Any) -> bool:
+def _is_user_function(method: Any) -> bool:
     return isinstance(method, FunctionType) and not is_library_function(method)
 
 
@@ -300,7 +305,7 @@ def _or_in_place(left: Any, right: Any, /) -> Any:
 
 def merged(target: Any, operand: Any) -> Any:
     """Return the right side of `|=`. A dict also takes pairs, whose order becomes that of its keys."""
-    takes_pairs = isinstance(target, dict | UserDict | ChainMap) and not _is_users(type(target).__ior__)
+    takes_pairs = isinstance(target, dict | UserDict | ChainMap) and not _is_user_function(type(target).__ior__)
     return _pairs(operand) if takes_pairs else operand
 
 
@@ -314,6 +319,9 @@ def _call_iterating(function: Callable[..., Any], /, *arguments: Any, **keywords
     # The keywords of a `Counter` and of its methods name entries.
     if callable_name(function) not in ("Counter", "subtract", "update"):
         keywords |= {name: iterated(keywords[name]) for name in ("data", "iterable") if name in keywords}
+    start = arguments[1] if len(arguments) == 2 else keywords.get("start")
+    if function is sum and isinstance(start, UserList | UserString):
+        return functools.reduce(add, iterated(arguments[0]), start)
     if function in (min, max) and len(arguments) > 1:
         # `max(a, b)` returns one of its arguments instead of iterating over them.
         return function(*arguments, **keywords)
@@ -342,8 +350,7 @@ def augment(target: Any, operand: Any, name: str) -> Any:
     before_write(target)
     if isinstance(target, list) or _extends_in_order(target):
         return list(operand) if isinstance(operand, SeqValue) else iterated(operand)
-    if isinstance(target, UserString):
-        return reject_sets(operand)
+    addend(target, operand)
     return set(operand) if isinstance(target, set) and isinstance(operand, SetValue) else merged(target, operand)
 
 
