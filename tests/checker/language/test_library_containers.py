@@ -396,3 +396,30 @@ def test_an_edited_constant_of_a_property_is_not_verified(quorate, constant, val
     assert quorate("test", "--workers", "1").code == Exit.HOLDS
     edit_model(constant, constant.replace("3", "9"))
     assert quorate("test", "--workers", "1").code == Exit.INCONCLUSIVE
+
+
+COMPARED = """\
+import numpy
+from pathlib import PurePosixPath as P
+
+class Name(P):
+    pass
+
+@dataclasses.dataclass(frozen=True)
+class Key:
+    name: object
+"""
+
+
+@pytest.mark.parametrize("value", ['Key("/{}")', 'Key(P("/{}"))', 'P("/{}")', 'Name("/{}")', "numpy.int64({})"])
+def test_an_edited_constant_that_is_only_compared_is_not_verified(quorate, value):
+    """The project has no git history, so only the baseline can show the edit."""
+    old, new = value.format(1), value.format(2)
+    # The first condition keeps the edited property from being vacuous.
+    invariant = "not self.mark.on and (T == U or self.x != 3)"
+    write_model("self.x = min(self.x + 1, 2)", f"{COMPARED}T = {old}\nU = {new}", invariant)
+    Path("quorate.toml").write_text('[[check]]\nmodel = "m.py"\n')
+    assert quorate("test", "--update", "--workers", "1").code == Exit.HOLDS
+    assert quorate("test", "--workers", "1").code == Exit.HOLDS
+    edit_model(f"T = {old}", f"T = {new}")
+    assert quorate("test", "--workers", "1").code == Exit.INCONCLUSIVE

@@ -42,7 +42,7 @@ class StepSource(ModelSource):
     """The source of a model, with each function in a normal form."""
 
     covers_whole_enums = False
-    covers_text_fields = True
+    covers_compared_values = True
 
     def __init__(self, model: Model) -> None:
         super().__init__(model)

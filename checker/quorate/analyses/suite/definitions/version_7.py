@@ -34,7 +34,7 @@ class Version7Source(ReleasedSource, StepSource):
     """The source of a model, as Quorate 1.3.0 to 1.6.0 fingerprinted it."""
 
     covers_whole_enums = True
-    covers_text_fields = False
+    covers_compared_values = False
 
 
 @functools.lru_cache(maxsize=64)
