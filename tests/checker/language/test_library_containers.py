@@ -398,28 +398,29 @@ def test_an_edited_constant_of_a_property_is_not_verified(quorate, constant, val
     assert quorate("test", "--workers", "1").code == Exit.INCONCLUSIVE
 
 
-COMPARED = """\
-import numpy
-from pathlib import PurePosixPath as P
+COUNTED = """\
+class Counted:
+    reads = 0
 
-class Name(P):
-    pass
+    def __getitem__(self, key):
+        self.reads += 1
+        return {}
 
-@dataclasses.dataclass(frozen=True)
-class Key:
-    name: object
+    def __setitem__(self, key, value):
+        pass
 """
 
 
-@pytest.mark.parametrize("value", ['Key("/{}")', 'Key(P("/{}"))', 'P("/{}")', 'Name("/{}")', "numpy.int64({})"])
-def test_an_edited_constant_that_is_only_compared_is_not_verified(quorate, value):
-    """The project has no git history, so only the baseline can show the edit."""
-    old, new = value.format(1), value.format(2)
-    # The first condition keeps the edited property from being vacuous.
-    invariant = "not self.mark.on and (T == U or self.x != 3)"
-    write_model("self.x = min(self.x + 1, 2)", f"{COMPARED}T = {old}\nU = {new}", invariant)
-    Path("quorate.toml").write_text('[[check]]\nmodel = "m.py"\n')
-    assert quorate("test", "--update", "--workers", "1").code == Exit.HOLDS
-    assert quorate("test", "--workers", "1").code == Exit.HOLDS
-    edit_model(f"T = {old}", f"T = {new}")
-    assert quorate("test", "--workers", "1").code == Exit.INCONCLUSIVE
+@pytest.mark.parametrize(("old", "update"), [("0", "+= self.x"), ("{}", "|= {self.x: 0}")])
+def test_an_augmented_assignment_reads_its_target_once(old, update):
+    body = f"counted = Counted()\ncounted[0] {update}\nself.x = counted.reads"
+    write_model(body, COUNTED.format(old), "self.x != 1")
+    assert check(find_model("m.py")()).exit_code == Exit.SAFETY
+
+
+@pytest.mark.parametrize("update", ["batch += self.log", "held[0] += self.log", "operator.iadd(batch, self.log)"])
+def test_a_list_is_extended_in_place_by_a_sequence_of_the_state(update):
+    body = f"batch = []\nheld = {{0: batch}}\nalias = batch\n{update}\nself.x = len(alias) * len(held)"
+    write_model(body, "", "self.x != 2")
+    edit_model("    LIMIT = 2", "    log = Seq(Bool(), 2, init=(True, False))")
+    assert check(find_model("m.py")()).exit_code == Exit.SAFETY

@@ -248,6 +248,11 @@ class _RuntimeChecks(ast.NodeTransformer):
         statements += [ast.Assign([target], _name("__assigned__", node.value)) for target in node.targets]
         return [self.generic_visit(ast.copy_location(statement, node)) for statement in statements]
 
+    def visit_AugAssign(self, node: ast.AugAssign) -> ast.AST | list[ast.stmt]:
+        is_literal = isinstance(node.value, ast.Constant)
+        self.generic_visit(node)
+        return node if is_literal or isinstance(node.target, ast.Name) else _through_local(node)
+
     def visit_Compare(self, node: ast.Compare) -> ast.AST:
         if (conjunction := _as_conjunction(node)) is not None:
             return self.generic_visit(conjunction)
@@ -303,13 +308,9 @@ class _RuntimeChecks(ast.NodeTransformer):
             case ast.AugAssign(ast.Name(name)):
                 target = ast.copy_location(ast.Name(name, ast.Load()), node.target)
                 node.value = call_hook("augment", node, target, node.value, ast.Constant(name))
-            case ast.AugAssign(ast.Attribute() | ast.Subscript() as place, ast.BitOr(), value):
-                node.value = call_hook("merged", node, _second_read(place), call_hook("before_change", node, value))
-            case ast.AugAssign(ast.Attribute() | ast.Subscript() as place, ast.Add(), value):
-                if not isinstance(value, ast.Constant):
-                    node.value = call_hook("addend", node, _second_read(place), call_hook("iterated", node, value))
-            case ast.AugAssign():
-                node.value = call_hook("before_change", node, node.value)
+            case ast.AugAssign(_, operator):
+                hook = "iterated" if isinstance(operator, ast.Add) else "before_change"
+                node.value = call_hook(hook, node, node.value)
             case ast.Attribute(ctx=ast.Store() | ast.Del()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
                 node.value = call_hook("before_write", node.value, node.value)
             case ast.Assert():
@@ -334,18 +335,24 @@ def _iterates_over_value(target: ast.expr) -> bool:
     return isinstance(target, ast.Tuple | ast.List) or isinstance(getattr(target, "slice", None), ast.Slice)
 
 
-def _second_read(target: ast.Attribute | ast.Subscript) -> ast.expr:
-    """Make a target keep its owner and its key in locals. Return an expression that reads the target from those."""
-    owner = _name("__owner__", target)
-    target.value = _named("__owner__", target.value)
-    if isinstance(target, ast.Attribute):
-        return ast.copy_location(ast.Attribute(owner, target.attr), target)
-    target.slice = _named("__key__", target.slice)
-    return ast.copy_location(ast.Subscript(owner, _name("__key__", target)), target)
+def _through_local(node: ast.AugAssign) -> list[ast.stmt]:
+    """Split `owner[key] += value` into a read, an update and a write, so that a hook sees both operands.
 
-
-def _named(name: str, value: ast.expr) -> ast.expr:
-    return ast.copy_location(ast.NamedExpr(ast.Name(name, ast.Store()), value), value)
+    As in Python, the owner, the key and the old value are each evaluated once, before the right side.
+    """
+    place = node.target
+    assert not isinstance(place, ast.Name)
+    statements = [_assign("__owner__", place.value)]
+    place.value = _name("__owner__", place)
+    if isinstance(place, ast.Subscript):
+        statements.append(_assign("__key__", place.slice))
+        place.slice = _name("__key__", place)
+    read = copy.copy(place)
+    read.ctx = ast.Load()
+    node.target = ast.copy_location(ast.Name("__target__", ast.Store()), place)
+    node.value = call_hook("in_place_operand", node, _name("__target__", place), node.value)
+    write = ast.copy_location(ast.Assign([place], _name("__target__", place)), node)
+    return [*statements, _assign("__target__", read), node, write]
 
 
 def _error_message(message: ast.expr) -> ast.expr:

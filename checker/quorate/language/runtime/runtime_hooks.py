@@ -272,10 +272,10 @@ def iterated(value: Any) -> Any:
 
 
 def add(left: Any, right: Any, /) -> Any:
-    return left + addend(left, right)
+    return left + _addend(left, right)
 
 
-def addend(left: Any, right: Any) -> Any:
+def _addend(left: Any, right: Any) -> Any:
     """Return the right side of `+` or `+=`. Reject a set that a `UserList` or a `UserString` would convert."""
     if type(left) is not int:
         for wrapper, other in (left, right), (right, left):
@@ -285,7 +285,7 @@ def addend(left: Any, right: Any) -> Any:
 
 
 def _add_in_place(left: Any, right: Any, /) -> Any:
-    left += iterated(right) if _extends_in_order(left) else addend(left, right)
+    left += in_place_operand(left, right)
     return left
 
 
@@ -299,11 +299,11 @@ def _is_user_function(method: Any) -> bool:
 
 
 def _or_in_place(left: Any, right: Any, /) -> Any:
-    left |= merged(left, right)
+    left |= in_place_operand(left, right)
     return left
 
 
-def merged(target: Any, operand: Any) -> Any:
+def _merged(target: Any, operand: Any) -> Any:
     """Return the right side of `|=`. A dict also takes pairs, whose order becomes that of its keys."""
     takes_pairs = isinstance(target, dict | UserDict | ChainMap) and not _is_user_function(type(target).__ior__)
     return _pairs(operand) if takes_pairs else operand
@@ -341,17 +341,25 @@ def _call_iterating(function: Callable[..., Any], /, *arguments: Any, **keywords
 
 
 def augment(target: Any, operand: Any, name: str) -> Any:
-    """Return the right side of an augmented assignment to the local `name`, in a form that changes a list or a set in
-    place, as the corresponding Python collection would."""
+    """Return the right side of an augmented assignment to the local `name`."""
     if isinstance(target, Compound) and target._place is not None and target._place.types is not None:
         message = f"{name} holds a part of the state, which Python would change in place only if it is a list or a set"
         raise ModelFault("type", f"{message}: call a method of {name}, or assign it a new value")
     before_change(None)
+    return in_place_operand(target, operand)
+
+
+def in_place_operand(target: Any, operand: Any) -> Any:
+    """Return the right side of an augmented assignment, in a form that changes a list or a set in place, as the
+    corresponding Python collection would."""
     before_write(target)
+    if type(target) is list and isinstance(operand, containers.PlainList):
+        # Python would prefer the operand's `__radd__`, which returns a new list.
+        return list(operand)
     if isinstance(target, list) or _extends_in_order(target):
         return list(operand) if isinstance(operand, SeqValue) else iterated(operand)
-    addend(target, operand)
-    return set(operand) if isinstance(target, set) and isinstance(operand, SetValue) else merged(target, operand)
+    _addend(target, operand)
+    return set(operand) if isinstance(target, set) and isinstance(operand, SetValue) else _merged(target, operand)
 
 
 # -- picks
