@@ -29,7 +29,7 @@ def _clear_counted_flags(b: LLVMBuilder, job: Value) -> None:
     first, end = (b.sub(b.load_at(job, int(cell)), block) for cell in (Job.STRIP, Job.END))
     with b.for_range(first, end) as state:
         address = b.gep(live, state, I8)
-        b.store(b.and_(b.load(address, I8), Value(I8, str(int(StateFlags.HAS_STEP | StateFlags.PRUNED)))), address)
+        b.store(b.and_(b.load(address, I8), Value(I8, str(~int(StateFlags.COUNTED)))), address)
 
 
 def emit_expand(

@@ -60,6 +60,7 @@ class StateFlags(enum.IntFlag):
     COUNTED = 4  # during expansion only: already counted for the current action, which is split by message type
     RESTRICTED = 8  # in a graph only: a step is pruned, and not by `late=` or a `within` that the author wrote
     POSTPONED = 16  # in a graph only: `late=` prunes a step
+    MAY_STEP = 32  # in place of the first two: a step that only some candidates of a pick enable
 
 
 class ExpansionStop(enum.IntEnum):

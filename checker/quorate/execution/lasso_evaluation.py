@@ -8,13 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import pairwise
 
 from quorate.execution.conditions import condition_holds
 from quorate.execution.explanation.explain_property import explain_property
 from quorate.execution.explanation.reason import Reason
-from quorate.execution.fairness_groups import groups_of_steps
+from quorate.execution.fairness_groups import FairnessGroup, groups_of_steps
+from quorate.execution.pick_orders import SetOrders
 from quorate.execution.state_estimation import StepPattern, matching_steps
+from quorate.language.fair_loss import messages_in_transit
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.properties.ltl import LassoEvaluator, is_refuted_by_prefix
@@ -66,11 +69,13 @@ def _may_change_state(step: Transition, state: State) -> bool:
 
 def non_stuttering_steps(model: Model, state: State) -> Iterator[Transition]:
     """Yield the transitions that may change a state. Only these count as enabled for fairness."""
-    for step in model._interpreter.transitions(state):
-        outcome = model._interpreter.without_late_bound(step, state)
-        # A postponed step may overflow a network whose capacity relies on `late=`.
-        if outcome is not None and (_may_change_state(outcome, state) or (step.cut and outcome.fault is not None)):
-            yield step
+    return (step for step in model._interpreter.transitions(state) if _is_non_stuttering(model, state, step))
+
+
+def _is_non_stuttering(model: Model, state: State, step: Transition) -> bool:
+    outcome = model._interpreter.without_late_bound(step, state)
+    # A postponed step may overflow a network whose capacity relies on `late=`.
+    return outcome is not None and (_may_change_state(outcome, state) or (step.cut and outcome.fault is not None))
 
 
 def steps_on_path(model: Model, states: Sequence[State], patterns: Iterable[StepPattern]) -> Iterator[Transition]:
@@ -81,13 +86,45 @@ def steps_on_path(model: Model, states: Sequence[State], patterns: Iterable[Step
 
 
 def find_starved_action(model: Model, states: Sequence[State], loop: int, taken: Iterable[Transition]) -> str | None:
-    """Return the first action whose declared fairness a lasso violates, or None if the lasso is fair. `taken` holds
-    every transition that the loop may have taken."""
+    """Return the first action whose declared fairness a lasso violates, or None if the lasso is fair under some order
+    of the sets that its steps pick from. `taken` holds every transition that the loop may have taken."""
+    taken = list(taken)
     executed = set(groups_of_steps(model, taken))
-    enabled = [set(groups_of_steps(model, non_stuttering_steps(model, state))) for state in loop_states(states, loop)]
-    starved = (
-        group.constraint.name
-        for group in set().union(*enabled) - executed
-        if group.constraint.strength == "strong" or all(group in groups for groups in enabled)
-    )
-    return min(starved, default=None)
+    cycle = loop_states(states, loop)
+    enabled = {state: set(groups_of_steps(model, non_stuttering_steps(model, state))) for state in cycle}
+    starved = [
+        group
+        for group in set().union(*enabled.values()) - executed
+        if all(group in enabled[state] for state in _excusing_if_disabled(group, cycle))
+    ]
+    if not starved or _can_be_unlucky(model, states[loop:], taken, starved):
+        return None
+    return min(group.constraint.name for group in starved)
+
+
+def _can_be_unlucky(model: Model, path: Sequence[State], taken: list[Transition], groups: list[FairnessGroup]) -> bool:
+    """Return True if one order of the sets gives the steps around a loop, and disables each group often enough."""
+    if not any(map(model._interpreter.may_pick, model._meta.actions)):
+        return False
+    orders = SetOrders.of(model)
+    for old, new in pairwise(path):
+        orders = orders.with_step(old, [step for step in taken if step.state == new].__contains__)
+    cycle = loop_states(path, 0)
+    for group in sorted(groups, key=repr):
+        is_member = partial(_is_step_of, model, group)
+        always_disabled = orders
+        for state in cycle:
+            always_disabled = always_disabled.without_step([state], is_member)
+        orders = orders.without_step(_excusing_if_disabled(group, cycle), is_member) or always_disabled
+    return bool(orders)
+
+
+def _is_step_of(model: Model, group: FairnessGroup, state: State, step: Transition) -> bool:
+    return group in groups_of_steps(model, [step]) and _is_non_stuttering(model, state, step)
+
+
+def _excusing_if_disabled(group: FairnessGroup, cycle: Sequence[State]) -> Sequence[State]:
+    """Return the states of a cycle in one of which a group must be disabled, so that the cycle owes it nothing."""
+    if group.constraint.is_weak_under_loss:
+        return [state for state in cycle if group.values[0] in messages_in_transit(state)]
+    return cycle if group.constraint.strength == "weak" else ()

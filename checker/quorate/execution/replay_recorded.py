@@ -14,12 +14,14 @@ from quorate.data.trace import Data, StepData, Trace
 from quorate.execution.conditions import violated_constraint
 from quorate.execution.explanation.explain_step import Attempt, attempt_step
 from quorate.execution.native_run import Execution
+from quorate.execution.pick_orders import picking_actions
 from quorate.execution.state_estimation import StepPattern, matching_steps
 from quorate.execution.step_outcomes import StepCutOff, StepTaken, classify_step
 from quorate.language.collection_arguments import ConstantsDomain
 from quorate.language.model import Model
 from quorate.language.parsing.values import coerce_or_keep
 from quorate.language.state import State, value_to_data
+from quorate.language.transform.generated_steps import step_label
 from quorate.language.types import ModelFault, NetworkType, Type, loss_actions
 
 MAX_RUNS = 1_000
@@ -156,14 +158,20 @@ def _is_value(data: Data, kinds: Iterable[Type]) -> bool:
     return False
 
 
-def can_reach(model: Model, start: State, goal: Callable[[State], bool], max_states: int) -> bool | None:
-    """Search breadth-first for a goal state. Return None if a bound, a constraint or `max_states` stops the search."""
+def can_reach(
+    model: Model, start: State, goal: Callable[[State], bool], max_states: int, *, without_picks: bool = False
+) -> bool | None:
+    """Search breadth-first for a goal state. Return None if a bound, a constraint or `max_states` stops the search.
+
+    `without_picks` omits the actions whose outcome depends on a pick.
+    """
     seen, queue = {start}, [start]
     for state in queue:
         if goal(state):
             return True
+        omitted = picking_actions(model, [state]) if without_picks else ()
         for step in model._interpreter.transitions(state):
-            match classify_step(model, step):
+            match None if step_label(model, step.action) in omitted else classify_step(model, step):
                 case StepCutOff():
                     return None
                 case StepTaken(target) if target not in seen:

@@ -20,6 +20,7 @@ from quorate.execution.explanation.explain_violation import with_notes
 from quorate.execution.explanation.reason import Reason
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, steps_on_path
 from quorate.execution.native_run import Execution
+from quorate.execution.pick_orders import can_be_deadlock
 from quorate.execution.refinement_check import find_refinement_violation
 from quorate.execution.replay_recorded import (
     adapt_foreign_trace,
@@ -41,6 +42,7 @@ from quorate.language.loading.property_selection import usable_lemmas
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
+from quorate.language.state import State
 from quorate.language.transform.generated_steps import explain_lock_cycle, step_label, transaction_of
 from quorate.language.types import loss_actions
 
@@ -144,8 +146,7 @@ class _Rerunner:
                 dropped = advance_executions(self.model, runs, step, dropped=True)
                 if (violation := self._find_dropped_violation(watched, dropped)) is not None:
                     return violation
-                # A proof assumes the constraints only before the last step.
-                if self.recorded.kind == "induction" and number + 1 == len(self.recorded.steps):
+                if self._may_end_in_dropped_state(number):
                     extended += dropped
             if not extended:
                 return self._diagnose_step(runs, step, number)
@@ -153,6 +154,12 @@ class _Rerunner:
             if (violation := self._find_violation(watched, runs)) is not None:
                 return violation
         return self._final_outcome(runs)
+
+    def _may_end_in_dropped_state(self, number: int) -> bool:
+        """Return True for the last step of a trace whose property is also checked where a constraint ends a run."""
+        recorded = self.recorded
+        is_last = number + 1 == len(recorded.steps) and recorded.loop is None
+        return is_last and recorded.kind in ("induction", "temporal", "refines")
 
     # -- the recorded property and initial state
 
@@ -177,6 +184,8 @@ class _Rerunner:
         first = self.recorded.steps[0]
         if self.recorded.kind != "induction":
             runs = initial_executions(self.model, first)
+            if not runs and self._may_end_in_dropped_state(0):
+                runs = initial_executions(self.model, first, dropped=True)
             if not runs:
                 raise _UndecidedError(reasons.ModelCannotStart(self.model_name))
             return runs
@@ -303,7 +312,7 @@ class _Rerunner:
         if explain_lock_cycle(self.model._interpreter.at(run.last_state)):
             return Still(load_hook(EXPLAIN_LOCK_CYCLE)(self.trace(run, "deadlock", None), self.model))
         steps = sorted(self.model._interpreter.transitions(run.last_state), key=lambda step: step.cut)
-        if not steps:
+        if can_be_deadlock(self.model, run.last_state):
             return Still(self.trace(run, "deadlock", None))
         if steps[0].cut:
             raise _UndecidedError(reasons.OnlyPrunedStep(step_label(self.model, steps[0].action)))
@@ -366,12 +375,12 @@ class _Rerunner:
         return Still(with_notes(self.trace(run, "induction", prop.name, reason=reason), *excluded))
 
     def _check_recoverable(self, prop: Property, run: Execution) -> RerunOutcome:
-        hit = can_reach(
-            self.model,
-            run.last_state,
-            lambda state: self._holds(run, prop, self.model._interpreter.at(state)),
-            MAX_STATES,
-        )
+        def is_goal(state: State) -> bool:
+            return self._holds(run, prop, self.model._interpreter.at(state))
+
+        hit = can_reach(self.model, run.last_state, is_goal, MAX_STATES)
+        if hit and can_reach(self.model, run.last_state, is_goal, MAX_STATES, without_picks=True) is False:
+            raise _UndecidedError(reasons.ReachableByPicks(prop.name))
         if hit is None:
             raise _UndecidedError(reasons.ReachabilityUndecided(prop.name, MAX_STATES))
         if hit:

@@ -1,12 +1,13 @@
 """Fair-loss links: the default network with `loss=True`, or without the keyword.
 
-Such a link may lose any message, but delivers one that is sent infinitely often. With `loss=True`, the model says so in
-ordinary terms, which every engine honors: an unfair step discards any message, and a fair handler is strongly fair for
-each message.
+Such a link may lose any message, but delivers one that is sent infinitely often. With `loss=True`, an unfair step
+discards any message, and a fair handler is fair for each message. A strong handler must receive a message that it can
+receive infinitely often. So must a weak one, unless it also *refuses* that message infinitely often: the message is
+present, and no step of the handler's fairness group would change the state by receiving it.
 
 Without the keyword the loss is *implicit*, and concerns only temporal properties. They must hold twice: in the model as
-it is, which loses no message, and in the model with `loss=True`. The second does not imply the first, because its
-handlers are fairer than declared.
+it is, which loses no message, and in the model with `loss=True`. The second does not imply the first, because there a
+handler cannot neglect one message in favor of others.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from quorate.data.errors import DeclarationError
 from quorate.data.trace import Trace
 from quorate.language.actions import Action
 from quorate.language.properties.fairness import FairnessSpec
+from quorate.language.state import State
 from quorate.language.types import MessageType, NetworkType, Type, loss_actions
 
 LossMode = Literal["declared", "omitted", "idle", "added"]
@@ -82,11 +84,23 @@ def fairness_under_loss(
     constraints: list[FairnessSpec] = []
     for spec in declared:
         handlers = [by_name[name] for name in spec.actions if _receives_under_loss(by_name[name], variables)]
-        # Among handlers alone, the new constraints imply the declared one.
-        if len(handlers) < len(spec.actions):
-            constraints.append(spec)
         constraints += _fairness_per_message(spec, handlers)
+        # A weak handler may refuse each message now and then, and yet have one to receive at all times.
+        is_implied = spec.strength == "strong" or all(handler.arg_names[0] in spec.per for handler in handlers)
+        if len(handlers) < len(spec.actions) or not is_implied:
+            constraints.append(spec)
     return tuple(dict.fromkeys(constraints))
+
+
+def without_whole_handlers(fairness: Sequence[FairnessSpec]) -> list[FairnessSpec]:
+    """Omit the constraints on weak handlers that are also fair for each message. That only admits more runs."""
+    handlers = {name for spec in fairness if spec.is_weak_under_loss for name in spec.actions}
+    return [spec for spec in fairness if spec.is_weak_under_loss or not handlers.issuperset(spec.actions)]
+
+
+def messages_in_transit(state: State) -> set[Any]:
+    """Return the messages that are present in the fair-loss links of a state."""
+    return {message for name in fair_loss_networks(state._types) for message in state[name]}
 
 
 def _receives_under_loss(action: Action, variables: Mapping[str, Type]) -> bool:
@@ -115,4 +129,4 @@ def _fairness_per_message(spec: FairnessSpec, handlers: Sequence[Action]) -> Ite
                 raise DeclarationError("Q011", problem, f"call it {parameters[message]} in {handler.name} too")
     for parameter, names in by_parameter.items():
         per = tuple(dict.fromkeys((parameter, *spec.per)))
-        yield FairnessSpec("strong", tuple(names), per, spec.where)
+        yield FairnessSpec(spec.strength, tuple(names), per, spec.where, is_weak_under_loss=spec.strength == "weak")

@@ -19,6 +19,7 @@ from quorate.execution.conditions import ConditionError, condition_holds, find_c
 from quorate.execution.explanation.explain_property import explain_property
 from quorate.execution.explanation.reason import Reason
 from quorate.execution.native_run import Execution
+from quorate.execution.pick_orders import can_be_deadlock, with_unlucky_picks
 from quorate.execution.state_estimation import find_step_between
 from quorate.execution.trace_building.participants import Participants
 from quorate.extension_table import EXPLAIN_LOCK_CYCLE, load_hook
@@ -107,9 +108,9 @@ class TraceReplayer:
             case "invariant" | "step_invariant":
                 return self._invariant_trace(violation, path)
             case "deadlock":
-                if any(True for _ in self.model._interpreter.transitions(path[-1])):
+                if not can_be_deadlock(self.model, path[-1]):
                     raise self.mismatch("a state is a deadlock in the kernel, but has a successor in Python")
-                return self.build_trace("deadlock", None, path)
+                return with_unlucky_picks(self.build_trace("deadlock", None, path), self.model, path[-1:])
             case "fault":
                 return self._fault_trace(violation, path)
             case "reachable":

@@ -56,3 +56,5 @@ class SearchStats:
     terminal: int = 0
     violations: list[Violation] = field(default_factory=list)
     witnesses: dict[int, int] = field(default_factory=dict)
+    lucky: list[int] = field(default_factory=list)
+    """In a search for deadlocks, the first states whose every step a pick can disable."""

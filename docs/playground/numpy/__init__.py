@@ -10,7 +10,7 @@ import ctypes
 import operator
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable, Iterator
-from itertools import compress, repeat
+from itertools import accumulate, chain, compress, repeat
 from typing import Any
 
 from quorate.data.errors import UsageError
@@ -142,6 +142,10 @@ class ndarray:  # noqa: N801 - NumPy's name
         message = "this formula about runs is too much for a page in a browser"
         raise UsageError(message, hint="quorate check decides it, where Quorate is installed")
 
+    def copy(self) -> ndarray:
+        """Return a copy."""
+        return _made(self, self.memory.format)
+
     def any(self) -> bool:
         """True if an element is not zero."""
         return any(self)
@@ -188,6 +192,16 @@ def frombuffer(values: bytes, kind: type[bool]) -> ndarray:
 def flatnonzero(values: ndarray) -> ndarray:
     """Return the indices of the nonzero elements."""
     return _made(compress(range(len(values)), values), "q")
+
+
+def cumsum(values: ndarray) -> ndarray:
+    """Return the running totals."""
+    return _made(accumulate(map(int, values)), "q")
+
+
+def concatenate(arrays: list[ndarray]) -> ndarray:
+    """Join arrays of one type."""
+    return _made(chain(*arrays), arrays[0].memory.format)
 
 
 def argmax(values: ndarray) -> int:

@@ -126,7 +126,8 @@ class Starved(Resent):
 def test_a_weak_handler_can_still_be_starved():
     assert isinstance(check(Starved, properties=["finishes"]).verdict, Violated)
     assert not isinstance(prove(Starved, properties=["finishes"]).verdict, Proved)
-    check(declaring(Starved, loss=True), properties=["finishes"]).assert_holds()
+    check(declaring(Starved, loss=True), properties=["finishes"]).assert_violates("finishes")
+    assert not isinstance(prove(declaring(Starved, loss=True), properties=["finishes"]).verdict, Proved)
 
 
 class Polls(Resent):

@@ -155,7 +155,12 @@ def test_bound_in_either_model_weakens_the_refinement_verdict(cache):
     class Above(Ring):
         follows = refines(Bounded)
 
-    assert isinstance(check(Below(), cache_dir=cache).verdict, HoldsWithinBounds)
+    class BelowItself(Bounded):
+        follows = refines(Bounded)
+
+    # The bound prunes a fair step while the ring's own step is pending.
+    assert isinstance(check(Below(), cache_dir=cache).verdict, Inconclusive)
+    assert isinstance(check(BelowItself(), cache_dir=cache).verdict, HoldsWithinBounds)
     assert isinstance(check(Above(), cache_dir=cache).verdict, Inconclusive)
 
 

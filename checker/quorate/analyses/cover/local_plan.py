@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from quorate.compiler import ir
 from quorate.data.errors import UsageError
-from quorate.language.fair_loss import fair_loss_networks
+from quorate.language.fair_loss import fair_loss_networks, without_whole_handlers
 from quorate.language.model import Model
 from quorate.search.cover.accesses import AccessedCell
 from quorate.search.cover.fairness_groups import number_groups
@@ -27,7 +27,7 @@ def local_graph_plan(model: Model, system: ir.System) -> CoverPlan:
     # Without loss, groups only serve to rule out cycles.
     with nullcontext() if has_loss else suppress(UsageError):
         handlers = [_receives_from_channel(action, plan) for action in system.actions]
-        plan.groups = number_groups(system.actions, model._meta.fairness, handlers)
+        plan.groups = number_groups(system.actions, without_whole_handlers(model._meta.fairness), handlers)
     return plan
 
 

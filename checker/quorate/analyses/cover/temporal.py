@@ -38,6 +38,7 @@ from quorate.data.results import CannotFail, PropertyResult
 from quorate.data.verdict import FairAction, Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
 from quorate.execution.explanation.explain_violation import with_notes
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action
+from quorate.language.fair_loss import without_whole_handlers
 from quorate.language.inspection.sparse_networks import fits_kernel
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
@@ -138,8 +139,8 @@ class CoverLiveness:
         if isinstance(verdict, Inconclusive):
             return result(verdict)
         self.auditor.confirm(prop)
-        fairness = tuple(FairAction(spec.name, spec.strength, spec.per) for spec in self.model._meta.fairness)
-        return replace(result(verdict), fairness=fairness)
+        used = without_whole_handlers(self.model._meta.fairness)
+        return replace(result(verdict), fairness=tuple(FairAction(spec.name, spec.strength, spec.per) for spec in used))
 
     def _find_resting_run(self, waiting: list[LocalNode]) -> Generator[None, None, bool]:
         search = self.search

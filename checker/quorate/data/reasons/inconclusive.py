@@ -137,6 +137,14 @@ class MayNotComeToRest:
     run: Trace | None = field(default=None, compare=False, repr=False)
 
 
+@dataclass(frozen=True)
+class NeedsLuck:
+    """A property that holds if these `actions` pick the right elements of their sets, and for which no order of the
+    sets was found that violates it."""
+
+    actions: tuple[str, ...]
+
+
 class FormulaTooLong(Fieldless):
     """An LTL formula with too many temporal obligations to translate."""
 
@@ -201,6 +209,7 @@ StopReason = (
     | BoundsHit
     | TemporalUndecided
     | MayNotComeToRest
+    | NeedsLuck
     | FormulaTooLong
     | TooManyLabels
     | ScenarioUnfinished
@@ -281,6 +290,9 @@ def describe_reason(reason: InconclusiveReason) -> str:
             return f"{join_names(actions)} may repeat forever, and covering cannot decide whether that is fair"
         case TemporalUndecided(inner, kind):
             return f"{describe_reason(inner)}; {_describe_undecided(kind)}"
+        case NeedsLuck(actions):
+            problem = f"the verdict may depend on which element of a set is picked in {join_names(actions)}"
+            return f"{problem}; make the pick an argument of the action, with require(x in the_set)"
         case FormulaTooLong():
             return "the temporal formula is too large; split it into several properties"
         case TooManyLabels(count, limit, action):

@@ -213,6 +213,11 @@ class ReachabilityUndecided:
     max_states: int
 
 
+@dataclass(frozen=True)
+class ReachableByPicks:
+    property: str
+
+
 class NotALasso(Fieldless):
     """A trace without a loop, which cannot decide a temporal property."""
 
@@ -229,6 +234,7 @@ type UndecidedReason = (
     | NoFaultRecorded
     | OverflowNotReplayable
     | ReachabilityUndecided
+    | ReachableByPicks
     | NotALasso
 )
 
@@ -257,6 +263,8 @@ def describe_undecided(reason: UndecidedReason) -> str:
             return "an overflow beyond 2**61 cannot be replayed in Python: run `quorate check` again"
         case ReachabilityUndecided(name, limit):
             return f"the search for {name} hit a bound of the model or the limit of {limit:,} states"
+        case ReachableByPicks(name):
+            return f"the goal of {name} is reachable only by picks from sets, so only `quorate check` can decide it"
         case NotALasso():
             return "the trace has no loop, so it cannot decide a property of infinite executions"
         case _:

@@ -75,8 +75,16 @@ class NeedsLoss:
     network: str
 
 
+@dataclass(frozen=True)
+class UnluckyPicks:
+    """A counterexample that needs a certain order of the sets that these `actions` pick from."""
+
+    actions: tuple[str, ...]
+
+
 type TraceNote = (
     NeedsLoss
+    | UnluckyPicks
     | HoldsBeforeCutoff
     | RunIsStuck
     | StarvedSteps
@@ -98,6 +106,8 @@ def describe_note(note: TraceNote) -> str:
             return f"every execution satisfies it before leaving the explored state space ({', '.join(cutoffs)})"
         case NeedsLoss(network):
             return f"{network} may lose a message that is not sent again; if yours never does, declare loss=False"
+        case UnluckyPicks(actions):
+            return f"the pick in {join_names(actions)} prevents progress, because a set may keep its order forever"
         case RunIsStuck():
             return "no step can change the last state"
         case StarvedSteps(names, where):

@@ -41,7 +41,11 @@ def _fair_recurrent_states(mdp: SparseMdp, inside: Mask, allowed: Mask) -> Ints:
         keys = components[states[in_mec]] * count + groups[in_mec]
         pairs, pair_index, enabled_count = np.unique(keys, return_inverse=True, return_counts=True)
         is_taken = np.isin(pairs, components[mdp.owner[internal], None] * count + memberships[internal])
-        starved = ~is_taken & (mdp.strong[pairs % count] | (enabled_count == sizes[pairs // count]))
+        pair_components, pair_groups = np.divmod(pairs, count)
+        markers = mdp.presence[pair_groups]
+        present_count = enabled_count[np.searchsorted(pairs, pair_components * count + markers)]
+        is_owed = (markers != 0) & (present_count == enabled_count)
+        starved = is_owed & ~is_taken & (mdp.strong[pair_groups] | (enabled_count == sizes[pair_components]))
         if not starved.any():
             return recurrent
         # A fair execution eventually avoids every state that enables a starved group.

@@ -35,8 +35,8 @@ class SparseMdp:
     their probabilities. `rates` are integers too. A state without choices is terminal.
 
     `groups` gives each choice its fairness group (0 for none) or a row of them, and `strong` has a flag per group.
-    A group must be
-    taken infinitely often if it is eventually always enabled or, for a strong group, enabled infinitely often.
+    A group must be taken infinitely often if it is eventually always enabled or, for a strong group, enabled infinitely
+    often. `presence` has the markers that may excuse a group, as in a `FairnessTable`.
     """
 
     weights: csr_array
@@ -44,6 +44,7 @@ class SparseMdp:
     rates: Ints
     groups: Ints
     strong: Mask
+    presence: Ints
 
     @classmethod
     def from_csr(
@@ -57,13 +58,14 @@ class SparseMdp:
         rates: Ints,
         groups: Ints,
         strong: Mask,
+        presence: Ints | None = None,
     ) -> SparseMdp:
         """Build the MDP whose choice c leads to `targets[offsets[c]:offsets[c + 1]]`, with the matching weights."""
         from scipy.sparse import csr_array
 
         table = csr_array((weights, targets, offsets), (len(owner), states))
         table.sum_duplicates()
-        return cls(table, owner, rates, groups, strong)
+        return cls(table, owner, rates, groups, strong, np.arange(len(strong)) if presence is None else presence)
 
     @property
     def state_count(self) -> int:
@@ -128,7 +130,12 @@ class SparseMdp:
 
     def restrict_to(self, choices: Mask) -> SparseMdp:
         return SparseMdp(
-            self.weights[choices], self.owner[choices], self.rates[choices], self.groups[choices], self.strong
+            self.weights[choices],
+            self.owner[choices],
+            self.rates[choices],
+            self.groups[choices],
+            self.strong,
+            self.presence,
         )
 
     def maximal_end_components(self, inside: Mask, allowed: Mask) -> tuple[Ints, Mask]:
@@ -161,7 +168,9 @@ class SparseMdp:
         rows = self.weights[order]
         weights = csr_array((rows.data, state_map[rows.indices], rows.indptr), rows.shape)
         weights.sum_duplicates()
-        return SparseMdp(weights, state_map[self.owner[order]], self.rates[order], self.groups[order], self.strong)
+        return SparseMdp(
+            weights, state_map[self.owner[order]], self.rates[order], self.groups[order], self.strong, self.presence
+        )
 
 
 def reduce_choices(values: Floats, starts: Ints, shares: Floats, scheduler: MdpScheduler) -> Floats:

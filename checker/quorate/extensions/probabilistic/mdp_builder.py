@@ -69,7 +69,7 @@ class ExploredMdp:
         for row in rows:
             ends.append(ends[-1] + len(row))
         initial = np.array([pair for row in rows for pair in row.items()], np.int64).reshape(-1, 2)
-        groups, strong = self._fairness_groups()
+        groups, strong, presence = self._fairness_groups()
         mdp = SparseMdp.from_csr(
             np.concatenate([labels.weights[label], initial[:, 1]]),
             np.concatenate([np.where(targets == NO_TARGET, self.sink, targets), initial[:, 0]]),
@@ -79,11 +79,12 @@ class ExploredMdp:
             rates=np.concatenate([labels.rates[label[first]], np.ones(len(rows), np.int64)]),
             groups=groups[np.concatenate([label[first], np.full(len(rows), graph.stutter_label)])],
             strong=strong,
+            presence=presence,
         )
         return mdp, np.concatenate([labels.actions[label[first]], np.full(len(rows), -1)])
 
-    def _fairness_groups(self) -> tuple[Ints, Mask]:
-        """Return a row of fairness groups for each label, and whether each group is strong."""
+    def _fairness_groups(self) -> tuple[Ints, Mask, Ints]:
+        """Return a row of fairness groups for each label, and each group's `strong` and `presence`."""
         constraints = []
         for constraint in self.model._meta.fairness:
             # Random arguments are fair with probability 1.
@@ -91,10 +92,12 @@ class ExploredMdp:
             constraints.append(replace(constraint, per=tuple(name for name in constraint.per if name not in drawn)))
         columns = []
         strong: list[int] = []
+        presence: list[int] = []
         for table in EdgeLabels(self.model, self.system, self.graph.label_ranges).fairness_tables(constraints):
-            columns.append(np.where(table.groups, table.groups.astype(np.int64) + len(strong), 0))
+            columns.append(np.where(table.enabling, table.enabling.astype(np.int64) + len(strong), 0))
+            presence += [marker and marker + len(strong) for marker in table.presence.tolist()]
             strong += table.strong.tolist()
-        return np.column_stack(columns), np.array(strong, bool)
+        return np.column_stack(columns), np.array(strong, bool), np.array(presence, np.int64)
 
     def _initial_choices(self) -> list[dict[int, int]]:
         """Return the choices of the `@init` methods, each as a map from initial state to weight."""

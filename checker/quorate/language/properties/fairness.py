@@ -23,6 +23,9 @@ class FairnessSpec:
     where: Filter | None = None
     process: str = ""
     """The name of the process whose `fair=` declares the constraint, if any."""
+    is_weak_under_loss: bool = False
+    """True for the weak fairness of handlers for each message of a fair-loss link, which is `per[0]`. A loss does not
+    excuse them. Only a state does in which the message is present, and the group has no step."""
 
     @property
     def name(self) -> str:

@@ -299,7 +299,7 @@ class Interpreter:
         return Transition(step, {"m": message}, self.make_state(values))
 
     def action_transitions(self, action: Action, state: State) -> Iterator[Transition]:
-        for arguments, before in self._declared_choices(action, state):
+        for arguments, before in self.declared_choices(action, state):
             for _, transition in self.outcomes(action, arguments, before):
                 if transition is not None:
                     yield transition
@@ -311,25 +311,31 @@ class Interpreter:
         if not self.may_pick(action):
             return [(arguments, self.run_action(action, arguments, state))]
         distinct: dict[Any, tuple[dict[str, Any], Transition | None]] = {}
-        for tape in all_tapes(action.name):
-            picked = PickedArguments(arguments, tape)
-            step = self.run_action(action, picked, state)
+        for picked, step in self.runs(action, arguments, state):
             key = step and (step.state and step.state._values, step.span, step.fault is None)
             distinct.setdefault(key, (picked, step))
         return distinct.values()
+
+    def runs(
+        self, action: Action, arguments: dict[str, Any], state: State
+    ) -> Iterator[tuple[PickedArguments, Transition | None]]:
+        """Yield the result of `run_action` for each sequence of picks."""
+        for tape in all_tapes(action.name):
+            picked = PickedArguments(arguments, tape)
+            yield picked, self.run_action(action, picked, state)
 
     def choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
         """Yield each choice of an action's arguments, paired with the state after consuming any received message.
 
         Arguments with several outcomes occur once for each, as `PickedArguments`.
         """
-        for arguments, before in self._declared_choices(action, state):
+        for arguments, before in self.declared_choices(action, state):
             if self.may_pick(action):
                 yield from ((picked, before) for picked, _ in self.outcomes(action, arguments, before))
             else:
                 yield arguments, before
 
-    def _declared_choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
+    def declared_choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
         if action.message is None:
             for arguments in self.argument_choices(action, state):
                 yield arguments, state

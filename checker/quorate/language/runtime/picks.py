@@ -6,7 +6,7 @@ whatever repeats the step also repeats its picks. `set_order.py` finds the candi
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
@@ -22,12 +22,18 @@ FEWER_PICKS = (
 )
 
 
+type Precedence = tuple[Hashable, int, int]
+"""A source, as its elements or else its class name, and two positions in it, of which the first comes earlier."""
+
+
 @dataclass
 class PickTape:
     """The index of the chosen candidate at each pick that has several, and the number of candidates there."""
 
     chosen: list[int] = field(default_factory=list)
     counts: list[int] = field(default_factory=list)
+    order: set[Precedence] = field(default_factory=set)
+    """What the picks assume about the order of their sources."""
     ambiguous_at: int | None = None
     """The position of a pick that changes the value of a property, and is therefore an error."""
 
@@ -74,10 +80,10 @@ class PickRun:
         A set keeps its order until it changes. A bag or a network has a new order in each iteration.
         """
         if not isinstance(source, set | frozenset):
-            return candidates[self.decide(len(candidates))]
+            return self._record(type(source).__name__, candidates[self.decide(len(candidates))], candidates)
         self.forget_changed_sets()
         # The entry keeps the set alive, so that no other set gets its `id`.
-        _, _, later = self._orders.setdefault(id(source), (source, frozenset(source), {}))
+        _, elements, later = self._orders.setdefault(id(source), (source, frozenset(source), {}))
         preceded = set().union(*(later.get(candidate, ()) for candidate in candidates))
         possible = [candidate for candidate in candidates if candidate not in preceded]
         winner = possible[self.decide(len(possible))]
@@ -85,6 +91,11 @@ class PickRun:
         for element, successors in later.items():
             if element == winner or winner in successors:
                 successors.update(preceded, set(candidates) - {winner})
+        return self._record(elements, winner, candidates)
+
+    def _record(self, source: Hashable, winner: int, candidates: Sequence[int]) -> int:
+        if self.tape is not None:
+            self.tape.order.update((source, winner, other) for other in candidates if other != winner)
         return winner
 
     def decide(self, count: int) -> int:

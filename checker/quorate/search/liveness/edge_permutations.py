@@ -77,7 +77,7 @@ def label_swaps(system: ir.System, ranges: Sequence[LabelRange], nodes: Sequence
             # The next position belongs to another node type.
             continue
         for action, label in zip(system.actions, ranges, strict=True):
-            codes = np.zeros(1, np.intp)
+            codes = np.arange(1 + label.may_pick)
             for position, count in label.digits:
                 kind = label.ranked_type(position, action.choices[position].domain.type)
                 ranks = transposed_ranks(kind, node, first)

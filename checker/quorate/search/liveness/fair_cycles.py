@@ -18,6 +18,7 @@ from quorate.codegen.kernel_abi import StateFlags
 from quorate.language.properties.ltl import Formula, Predicate
 from quorate.search.liveness.buchi import BuchiAutomaton, BuchiEdge, build_automaton
 from quorate.search.liveness.graph import AcceptanceBits, FairnessTable, StateMask, TransitionGraph
+from quorate.search.liveness.lasso import Lasso, close_lassos, shortest_paths, to_model_lasso
 from quorate.search.liveness.product import Alphabet, ProductGraph
 from quorate.search.liveness.threads import find_fair_orbits
 
@@ -29,6 +30,7 @@ class FairCycleQuery:
     The cycle must be reachable from `roots` (None if every state inside is known to be reachable). From the `undecided`
     states, an execution may cross a bound and violate the formula merely because something never happens. `meets_bound`
     is true if any state inside has a pruned step. In the `refuted` states the formula is false on every continuation.
+    That field is None if no finite run can refute the formula.
     """
 
     graph: TransitionGraph
@@ -51,6 +53,24 @@ class FairCycleQuery:
             satisfied = 1 if (inside & ~fair).any() else satisfied + 1
             inside = fair
         return inside
+
+    def shortest_lasso(
+        self, fair: StateMask, fairness: Sequence[FairnessTable], entries: StateMask | None = None
+    ) -> Lasso:
+        """Return a lasso of model states, given the last result of `find_fair_states`. It has the shortest possible
+        prefix to one of the `entries`, which default to all those states. The length of the cycle breaks ties."""
+        paths = self.paths_to_nearest(fair if entries is None else entries)
+        lassos = close_lassos(self.graph, paths, fair, fairness, self.acceptance, self.required)
+        return to_model_lasso(self.graph, min(lassos, key=lambda lasso: len(lasso.loop)))
+
+    def path_to(self, goal: StateMask) -> tuple[int, ...]:
+        """Return the model states on a shortest path to a `goal` node."""
+        return to_model_lasso(self.graph, Lasso(self.paths_to_nearest(goal)[0], ())).prefix
+
+    def paths_to_nearest(self, goal: StateMask) -> tuple[tuple[int, ...], ...]:
+        if self.roots is None:
+            return ((int(np.argmax(goal)),),)
+        return shortest_paths(self.graph, self.roots, self.inside, goal)
 
     def _fair_under(self, table: FairnessTable, inside: StateMask) -> StateMask:
         if self.graph.permutations is not None:
@@ -88,7 +108,7 @@ class CycleQueryBuilder:
             buchi.acceptance_mask,
             pruned & product.in_accepting_scc,
             bool(pruned.any()),
-            product.accepts_all,
+            product.accepts_all if any(buchi.accepts_all) else None,
         )
 
     def _query_without_product(

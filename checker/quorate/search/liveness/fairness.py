@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import Any
 
 import numpy as np
@@ -12,10 +13,11 @@ from numpy.typing import NDArray
 from quorate.compiler import ir
 from quorate.execution.fairness_groups import FairnessGroup, group_of_step
 from quorate.host.interrupt import abort_if_overdue
+from quorate.language.fair_loss import fair_loss_networks
 from quorate.language.model import Model
 from quorate.language.properties.fairness import FairnessSpec
 from quorate.language.state import Transition
-from quorate.language.types import Type, version_types
+from quorate.language.types import Type, loss_actions, version_types
 from quorate.language.versions import link_argument
 from quorate.search.liveness.edges_codegen import LabelRange
 from quorate.search.liveness.graph import FairnessTable
@@ -28,7 +30,13 @@ def fairness_arguments(model: Model) -> dict[str, tuple[str, ...]]:
     for constraint in model._meta.fairness:
         for name in constraint.actions:
             arguments[name] += constraint.significant_arguments(actions[name])
+    if any(constraint.is_weak_under_loss for constraint in model._meta.fairness):
+        arguments |= dict.fromkeys(_losses(model), ("m",))
     return arguments
+
+
+def _losses(model: Model) -> Collection[str]:
+    return loss_actions(fair_loss_networks(model._meta.variables))
 
 
 class EdgeLabels:
@@ -41,7 +49,7 @@ class EdgeLabels:
         # The extra last label marks stuttering, which belongs to no group.
         self._count = 1 + sum(labels.size for labels in ranges)
         self._actions = {action.name: action for action in model._meta.actions}
-        self._numbered: dict[FairnessSpec, tuple[NDArray[np.uint16], int]] = {}
+        self._numbered: dict[FairnessSpec, tuple[NDArray[np.uint16], list[FairnessGroup]]] = {}
 
     def decode(self, label: int) -> tuple[str, dict[str, Any]]:
         """Return the action of a label and the argument values that the label encodes."""
@@ -81,8 +89,13 @@ class EdgeLabels:
                 types.pop(name, None)
         return tuple(name for name, kinds in types.items() if sum(kind.cardinality for kind in kinds) > 1)
 
-    def fairness_tables(self, constraints: Iterable[FairnessSpec]) -> tuple[FairnessTable, ...]:
-        """Return at least one table. A table has one group per label, so constraints that overlap need several."""
+    def fairness_tables(
+        self, constraints: Iterable[FairnessSpec], *, with_luck: bool = False
+    ) -> tuple[FairnessTable, ...]:
+        """Return at least one table. A table has one group per label, so constraints that overlap need several.
+
+        A lucky step takes its group, but enables it only `with_luck`.
+        """
         layers: list[list[FairnessSpec]] = [[]]
         for constraint in constraints:
             actions = set(constraint.actions)
@@ -92,23 +105,43 @@ class EdgeLabels:
                     break
             else:
                 layers.append([constraint])
-        return tuple(map(self._table, layers))
+        return tuple(self._table(layer, with_luck) for layer in layers)
 
-    def _table(self, disjoint: Iterable[FairnessSpec]) -> FairnessTable:
+    def _table(self, disjoint: Iterable[FairnessSpec], with_luck: bool) -> FairnessTable:
         groups = np.zeros(self._count, np.uint16)
         strong = [0]
+        messages: dict[int, Any] = {}
         for constraint in disjoint:
             if constraint not in self._numbered:
                 abort_if_overdue()
                 self._numbered[constraint] = self._number_groups(constraint)
-            own, count = self._numbered[constraint]
+            own, keys = self._numbered[constraint]
             members = np.flatnonzero(own)
             groups[members] = own[members] + (len(strong) - 1)
-            strong += [int(constraint.strength == "strong")] * count
-        return FairnessTable(groups, np.array(strong, np.uint8))
+            if constraint.is_weak_under_loss:
+                messages |= {group: key.values[0] for group, key in enumerate(keys, len(strong))}
+            strong += [int(constraint.strength == "strong" or constraint.is_weak_under_loss)] * len(keys)
+        markers = {message: marker for marker, message in enumerate(dict.fromkeys(messages.values()), len(strong))}
+        presence = [markers[messages[group]] if group in messages else group for group in range(len(strong))]
+        enabling = np.array(groups, np.uint16)
+        for labels in () if with_luck else self.ranges:
+            enabling[labels.base + labels.argument_count : labels.base + labels.size] = 0
+        for label, message in self._lost_messages if markers else ():
+            enabling[label] = markers.get(message, 0)
+        padding = [0] * len(markers)
+        return FairnessTable(
+            groups, enabling, np.array(strong + padding, np.uint8), np.array(presence + padding, np.uint16)
+        )
 
-    def _number_groups(self, constraint: FairnessSpec) -> tuple[NDArray[np.uint16], int]:
-        """Number the groups of a constraint from 1. Return the group of each label, or 0, and the count."""
+    @functools.cached_property
+    def _lost_messages(self) -> list[tuple[int, Any]]:
+        """Each label of a loss in a fair-loss link, with its message."""
+        losses = (labels for labels in self.ranges if labels.action in _losses(self.model))
+        numbers = (label for labels in losses for label in range(labels.base, labels.base + labels.size))
+        return [(label, self.decode(label)[1].get("m")) for label in numbers]
+
+    def _number_groups(self, constraint: FairnessSpec) -> tuple[NDArray[np.uint16], list[FairnessGroup]]:
+        """Number the groups of a constraint from 1. Return the number of each label's group, or 0, and the groups."""
         numbers: dict[FairnessGroup | None, int] = {None: 0}
         groups = np.zeros(self._count, np.uint16)
         # A handler has a range of labels for each message type and network.
@@ -120,7 +153,7 @@ class EdgeLabels:
             keys = (group_of_step(self.model, constraint, action, arguments) for arguments in choices)
             group_of_choice = np.array([numbers.setdefault(key, len(numbers)) for key in keys], np.uint16)
             groups[labels.base : labels.base + labels.size] = group_of_choice[choice_of_label]
-        return groups, len(numbers) - 1
+        return groups, [key for key in numbers if key is not None]
 
 
 def _project_labels(
@@ -129,7 +162,7 @@ def _project_labels(
     """Return all choices of values for the arguments `names`, and the index of each label's choice."""
     codes = np.arange(labels.size)
     indices = np.zeros(labels.size, np.int64)
-    weight = labels.size
+    weight = labels.argument_count
     domains = {}
     for position, size in labels.digits:
         weight //= size

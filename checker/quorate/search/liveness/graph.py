@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import copy
 import ctypes
-from collections.abc import Iterable, Mapping
+import itertools
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
-from itertools import pairwise
 from pathlib import Path
-from typing import Any
+from typing import Any, Self
 
 import numpy as np
 from numpy.typing import NDArray
@@ -20,7 +21,15 @@ from quorate.search.batches import MAX_BLOCK_SIZE
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.limits import StopAtLimit
 from quorate.search.liveness.edge_permutations import EdgePermutations
-from quorate.search.liveness.edges_codegen import NO_TARGET, POSTPONED_BIT, EdgeKernel, assign_labels, message_tables
+from quorate.search.liveness.edges_codegen import (
+    DROPPED_BIT,
+    NO_TARGET,
+    POSTPONED_BIT,
+    PRUNED_BIT,
+    EdgeKernel,
+    assign_labels,
+    message_tables,
+)
 from quorate.search.liveness.graph_codegen import EXCLUDED, NO_EDGE, FairnessGoal, GraphKernel, StateMark
 from quorate.search.liveness.sent_messages import sent_messages
 
@@ -33,17 +42,32 @@ type AcceptanceBits = NDArray[np.uint16]
 
 MAX_STATES_UNOPTIMIZED = 150_000
 """Up to this size, listing the edges takes less time than optimizing the code for it."""
-EDGE_BYTES = 6
+EDGE_BYTES = 7
 STATE_BYTES = 30
 """An upper bound on the memory per state, excluding edges: its offset, its flags, and scratch space for SCC search."""
 
 
 @dataclass(frozen=True)
 class FairnessTable:
-    """The fairness group of each edge label (0 for none) and, for each group from 1 on, whether it is strong."""
+    """The fairness groups of the edge labels. Groups are numbered from 1, and 0 stands for none.
+
+    A *marker* is a group that a cycle owes nothing. The loss of a message enables one, so that it marks the states in
+    which that message is present.
+    """
 
     groups: NDArray[np.uint16]
+    """By label, the group that an edge takes."""
+    enabling: NDArray[np.uint16]
+    """By label, the group that an edge enables in its source."""
     strong: ByteArray
+    presence: NDArray[np.uint16]
+    """By group, the marker of its message if it `is_weak_under_loss`; otherwise the group itself, or 0 for a marker. A
+    state that enables the marker but not the group *excuses* the group: a cycle through it owes the group nothing."""
+
+    @classmethod
+    def empty(cls, label_count: int) -> FairnessTable:
+        groups = np.zeros(label_count, np.uint16)
+        return cls(groups, groups, np.zeros(1, np.uint8), np.zeros(1, np.uint16))
 
 
 class TransitionGraph:
@@ -66,10 +90,11 @@ class TransitionGraph:
         *,
         loops: bool = False,
         ranks_only: bool = False,
+        keeps_dropped: bool = False,
     ) -> None:
         """List all edges of the expanded states. Labels distinguish at least `label_args` (see `assign_labels`). Raises
         StopAtLimit at the memory limit, LabelLimitError, and KeyboardInterrupt. With `ranks_only`, every digit of a
-        label is the rank of an argument."""
+        label is the rank of an argument. With `keeps_dropped`, `dropped` has the successors that a constraint drops."""
         self.search, self.state_count = search, search.store.count
         find_messages = None if ranks_only else self._sent_messages
         self.label_ranges = assign_labels(search.kernel.system, label_args, find_messages)
@@ -82,8 +107,9 @@ class TransitionGraph:
         self.resolve = edge_kernel.resolve
         self.offsets: NDArray[np.uint64] = np.zeros(self.state_count + 1, np.uint64)
         self.live: ByteArray = np.zeros(self.state_count, np.uint8)
-        self._has_late_bound = any(site.is_late for site in search.kernel.system.sites)
-        self._postponed_batches: list[NDArray[np.bool_]] = []
+        self._edge_bits = bytearray()
+        """The highest byte of each edge's origin."""
+        self.dropped = bytearray() if keeps_dropped and any(search.stats.dropped) else None
         self._allocate_edges(self._expected_edges())
         self.edge_count = self._list_edges(edge_kernel)
         self.marks: ByteArray = np.zeros(self.state_count, np.uint8)
@@ -162,23 +188,31 @@ class TransitionGraph:
         )
         if missing:
             raise InternalError(f"{missing:,} successors are missing from the visited set", hint=BUG_REPORT_HINT)
-        if self._has_late_bound:
-            origins = np.frombuffer(memoryview(search.expander.scratch_batch.origins), np.uint64, pending)
-            self._postponed_batches.append((origins & np.uint64(POSTPONED_BIT)) != 0)
+        batch = search.expander.scratch_batch
+        bits = ctypes.string_at(batch.origins, 8 * pending)[7::8]
+        self._edge_bits += bits
+        if self.dropped is not None:
+            size = 8 * batch.words
+            successors = ctypes.string_at(batch.buffer, size * pending)
+            starts = itertools.compress(range(0, len(successors), size), _with_bit(bits, DROPPED_BIT))
+            self.dropped += b"".join(successors[start : start + size] for start in starts)
+            self.reserve(self.edge_bytes * len(self.targets) + STATE_BYTES * self.state_count + len(self.dropped))
 
-    def edges_at_other_bounds(self) -> NDArray[np.intp]:
-        """Return the edges that a constraint or any bound but `late=` prunes."""
-        is_pruned = self.targets[: self.edge_count] == NO_TARGET
-        if self._postponed_batches:
-            is_pruned &= ~np.concatenate(self._postponed_batches)
-        return np.flatnonzero(is_pruned)
+    def edges_with(self, bit: int) -> NDArray[np.bool_]:
+        """Return a mask of the edges that have one of the bits of `edges_codegen`, such as `LUCKY_BIT`."""
+        return np.frombuffer(_with_bit(bytes(self._edge_bits), bit), bool)
 
-    def lookup_ids(self, rows: NDArray[np.uint64]) -> StateIds:
-        """Return the ids of packed states, all of which must be in the visited set."""
+    def edges_at_other_bounds(self) -> NDArray[np.bool_]:
+        """Return a mask of the edges that a constraint or any bound but `late=` prunes."""
+        return self.edges_with(PRUNED_BIT) & ~self.edges_with(POSTPONED_BIT)
+
+    def lookup_ids(self, rows: NDArray[np.uint64], *, may_miss: bool = False) -> StateIds:
+        """Return the ids of packed states. Only with `may_miss` can one be unvisited, and get `NO_TARGET`."""
         ids, store = np.empty(len(rows), np.uint32), self.search.store
         origins, labels = np.zeros(len(rows), np.uint64), np.empty(len(rows), np.uint16)
         outputs = array_addresses(ids, labels)
-        if self.resolve(store.states_address, *store.hash_index, *array_addresses(rows, origins), len(rows), *outputs):
+        inputs = array_addresses(rows, origins)
+        if self.resolve(store.states_address, *store.hash_index, *inputs, len(rows), *outputs) and not may_miss:
             raise InternalError("a state is missing from the visited set", hint=BUG_REPORT_HINT)
         return ids
 
@@ -247,7 +281,7 @@ class TransitionGraph:
             self.poll()
             order = self.find_sccs(self.states_with_mark(StateMark.INSIDE))
             graph = array_addresses(self.offsets, self.targets, self.labels, self.marks, self.scc_ids, order)
-            groups = array_addresses(fairness.groups, fairness.strong)
+            groups = array_addresses(fairness.groups, fairness.enabling, fairness.strong, fairness.presence)
             accepting = (0 if acceptance is None else acceptance.ctypes.data, required)
             unsettled = self.code.mark_fair(*graph, len(order), *groups, group_count, scratch.ctypes.data, *accepting)
             rounds += 1
@@ -269,6 +303,25 @@ class TransitionGraph:
         states: StateMask = (self.marks & np.uint8(mark)) != 0
         return states
 
+    def enabling_states(self, fairness: FairnessTable, group: int) -> StateMask:
+        states = np.zeros(self.state_count, bool)
+        states[self.sources_of(fairness.enabling[self.labels[: self.edge_count]] == group)] = True
+        return states
+
+    def excusing_states(self, fairness: FairnessTable, group: int) -> StateMask:
+        return self.enabling_states(fairness, fairness.presence[group]) & ~self.enabling_states(fairness, group)
+
+    def sources_of(self, edges: NDArray[np.bool_]) -> NDArray[np.intp]:
+        """Return the source state of each edge in a mask."""
+        return np.searchsorted(self.offsets[1:], np.flatnonzero(edges), side="right")
+
+    def with_targets(self, edges: NDArray[np.bool_], targets: Any) -> Self:
+        """Return a copy of the graph in which the edges of a mask have other targets, or `NO_TARGET`."""
+        graph = copy.copy(self)
+        graph.targets = self.targets[: self.edge_count].copy()
+        graph.targets[edges] = targets
+        return graph
+
     def edge_sources(self, dtype: Any = np.int64) -> NDArray[Any]:
         """Return the source state of every edge."""
         return np.repeat(np.arange(self.state_count, dtype=dtype), np.diff(self.offsets).astype(np.int64))
@@ -285,6 +338,11 @@ class TransitionGraph:
     def memory_bytes(self) -> int:
         """An upper bound on the memory that the graph uses."""
         return self.edge_bytes * self.edge_count + STATE_BYTES * self.state_count
+
+
+def _with_bit(edge_bits: bytes, bit: int) -> bytes:
+    """Return 1 for each edge that has the bit, and 0 for the others."""
+    return edge_bits.translate(bytes(byte << 56 & bit != 0 for byte in range(256)))
 
 
 def packed_states(search: BreadthFirstSearch) -> NDArray[np.uint64]:
@@ -317,12 +375,12 @@ class GraphBfs:
         graph.marks[:] = inside * np.uint8(StateMark.INSIDE)
         if wanted is not None:
             graph.marks |= wanted * np.uint8(StateMark.WANTED)
-        table = fairness or FairnessTable(np.zeros(graph.stutter_label + 1, np.uint16), np.zeros(1, np.uint8))
+        table = fairness or FairnessTable.empty(graph.stutter_label + 1)
         kinds = np.zeros(len(table.strong), np.uint8)
         for group in pending:
             kinds[group] = FairnessGoal.STRONG if table.strong[group] else FairnessGoal.WEAK
         weak_count, stamps = int((kinds == FairnessGoal.WEAK).sum()), np.zeros(len(kinds), np.uint64)
-        self.arrays = (table.groups, kinds, stamps)
+        self.arrays = (table.groups, table.enabling, kinds, stamps)
         self.goal = np.array([*array_addresses(*self.arrays), weak_count, NO_TARGET if end is None else end], np.uint64)
         self.hit = np.array([NO_EDGE, NO_EDGE], np.uint64)
 
@@ -367,9 +425,25 @@ class GraphBfs:
         (last, state), offsets, targets = self.result, self.graph.offsets, self.graph.targets
         edges = [
             int(offsets[old]) + int(np.argmax(targets[offsets[old] : offsets[old + 1]] == new))
-            for old, new in pairwise(self.path_to(state))
+            for old, new in itertools.pairwise(self.path_to(state))
         ]
         return edges if last is None else [*edges, last]
+
+
+def path_to_fairness_goal(
+    graph: TransitionGraph,
+    inside: StateMask,
+    roots: list[int],
+    fairness: FairnessTable,
+    pending: Collection[int],
+    wanted: StateMask | None = None,
+) -> list[int] | None:
+    """Return the edges to the nearest goal of a `GraphBfs`, or else to a state that excuses a `pending` group."""
+    path = GraphBfs(graph, inside, wanted, fairness, pending).edges_to_goal(roots)
+    excusable = [group for group in pending if fairness.presence[group] != group]
+    if path is None and excusable:
+        return GraphBfs(graph, inside, graph.excusing_states(fairness, min(excusable))).edges_to_goal(roots)
+    return path
 
 
 def array_addresses(*arrays: NDArray[Any]) -> tuple[int, ...]:

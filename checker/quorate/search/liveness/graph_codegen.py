@@ -30,11 +30,12 @@ NO_EDGE = 0xFFFF_FFFF_FFFF_FFFF
 class BfsGoalField(enum.IntEnum):
     """Indices into the u64 array that tells `bfs_level` which goals to stop at, besides states marked WANTED."""
 
-    GROUPS = 0  # address: the fairness group of each label (u16)
-    PENDING = 1  # address: the `FairnessGoal` of each group (u8)
-    STAMPS = 2  # address: one zeroed u64 per group
-    WEAK_COUNT = 3  # the number of groups that are `FairnessGoal.WEAK`
-    END = 4  # stop at an edge to this state; `NO_TARGET` for none
+    GROUPS = 0  # address: the fairness group that each label takes (u16)
+    ENABLING = 1  # address: the fairness group that each label enables (u16)
+    PENDING = 2  # address: the `FairnessGoal` of each group (u8)
+    STAMPS = 3  # address: one zeroed u64 per group
+    WEAK_COUNT = 4  # the number of groups that are `FairnessGoal.WEAK`
+    END = 5  # stop at an edge to this state; `NO_TARGET` for none
 
 
 class FairnessGoal(enum.IntEnum):
@@ -68,11 +69,11 @@ class GraphKernel:
         Finds the SCCs of the states whose `low` is 0 (the others have `EXCLUDED`). Afterwards `low` holds component
         ids, and `order` (u32) lists the `ordered` states by component in reverse topological order. `path` and
         `cursors` are scratch arrays of `count` u32.
-    `mark_fair(offsets, targets, labels, marks, low, order, ordered, groups, strong, group_count, scratch, acceptance,
-    required)`
+    `mark_fair(offsets, targets, labels, marks, low, order, ordered, groups, enabling, strong, presence, group_count,
+    scratch, acceptance, required)`
         Marks the components that have a fair cycle as FAIR. A single state has one unless it is MUST_LEAVE or fairness
-        forbids stuttering there. `groups` (u16) maps labels to fairness groups (0 for none), `strong` has a byte for
-        each of the `group_count` groups, and `scratch` has 3 zeroed u64 for each. The `acceptance` bits (u16) of the
+        forbids stuttering there. `groups` to `presence` are the arrays of a `FairnessTable` with `group_count`
+        groups, and `scratch` has 3 zeroed u64 for each group. The `acceptance` bits (u16) of the
         cycle's states must cover the mask `required`. Decided states lose INSIDE. If only part of a component may have
         a fair cycle, that part stays INSIDE for another round. Returns the number of such components.
     `propagate(offsets, targets, marks, low, order, ordered)`
@@ -87,7 +88,7 @@ class GraphKernel:
         bfs_types = [*[ADDRESS] * 6, int64, int64, ADDRESS, ADDRESS]
         self.bfs_level: Callable[..., int] = code.function("bfs_level", int64, bfs_types)
         self.find_sccs: Callable[..., int] = code.function("find_sccs", int64, [ADDRESS] * 6 + [int64])
-        fair_types = [*[ADDRESS] * 6, int64, ADDRESS, ADDRESS, int64, ADDRESS, ADDRESS, int64]
+        fair_types = [*[ADDRESS] * 6, int64, *[ADDRESS] * 4, int64, ADDRESS, ADDRESS, int64]
         self.mark_fair: Callable[..., int] = code.function("mark_fair", int64, fair_types)
         self.propagate: Callable[..., None] = code.function("propagate", None, [ADDRESS] * 5 + [int64])
         self.drop_forced: Callable[..., None] = code.function("drop_forced", None, [ADDRESS] * 6 + [int64])
@@ -136,14 +137,12 @@ def _emit_bfs_level(module: Module) -> None:
         goal=POINTER,
         hit=POINTER,
     )
-    groups, pending, stamps = (
-        b.load_at(goal, cell, POINTER) for cell in (BfsGoalField.GROUPS, BfsGoalField.PENDING, BfsGoalField.STAMPS)
-    )
+    groups, enabling, pending, stamps = (b.load_at(goal, cell, POINTER) for cell in range(BfsGoalField.WEAK_COUNT))
     weak_count, end = b.load_at(goal, BfsGoalField.WEAK_COUNT), b.load_at(goal, BfsGoalField.END)
     tail = b.variable(I64, last)
 
-    def load_fairness_goal(edge: Value) -> tuple[Value, Value]:
-        group = b.load_zext(groups, b.load_zext(labels, edge, I16), I16)
+    def load_fairness_goal(table: Value, edge: Value) -> tuple[Value, Value]:
+        group = b.load_zext(table, b.load_zext(labels, edge, I16), I16)
         return group, b.load_zext(pending, group, I8)
 
     def emit_return_hit(edge: Value, state: Value) -> None:
@@ -158,7 +157,7 @@ def _emit_bfs_level(module: Module) -> None:
         with b.if_(b.icmp_unsigned("!=", weak_count, i64(0))):
             enabled, stamp = b.variable(I64, i64(0)), b.add(state, i64(1))
             with for_each_edge(b, offsets, state) as edge:
-                group, kind = load_fairness_goal(edge)
+                group, kind = load_fairness_goal(enabling, edge)
                 is_new = b.icmp_unsigned("!=", b.load_at(stamps, group), stamp)
                 with b.if_(b.and_(b.icmp_unsigned("==", kind, i64(FairnessGoal.WEAK)), is_new)):
                     b.store_at(stamps, group, stamp)
@@ -173,7 +172,7 @@ def _emit_bfs_level(module: Module) -> None:
             b.branch_if(b.icmp_unsigned("==", target, i64(NO_TARGET)), outside)
             mark = b.load_zext(marks, target, I8)
             b.branch_if(b.not_(_has_bit(b, mark, StateMark.INSIDE)), outside)
-            _, kind = load_fairness_goal(edge)
+            _, kind = load_fairness_goal(groups, edge)
             with b.if_(b.or_(b.icmp_unsigned("==", target, end), b.icmp_unsigned("!=", kind, i64(0)))):
                 emit_return_hit(edge, state)
             b.branch_if(_has_bit(b, mark, StateMark.SEEN), outside)
@@ -333,14 +332,17 @@ class _FairSccEmitter:
             order=POINTER,
             ordered=I64,
             groups=POINTER,
+            enabling=POINTER,
             strong=POINTER,
+            presence=POINTER,
             group_count=I64,
             scratch=POINTER,
             acceptance=POINTER,
             required=I64,
         )
         self.offsets, self.targets, self.labels, self.marks, self.low, order, self.ordered, *rest = arguments
-        self.groups, self.strong, self.group_count, scratch, self.acceptance, self.required = rest
+        self.groups, self.enabling, self.strong, self.presence, self.group_count, *rest = rest
+        scratch, self.acceptance, self.required = rest
         # Per group: the number of the SCC's states that enable it, whether it is taken, and the last state counted.
         self.enabled, self.taken = scratch, self.b.gep(scratch, self.group_count)
         self.stamps = self.b.gep(self.taken, self.group_count)
@@ -370,36 +372,39 @@ class _FairSccEmitter:
         mark = b.and_(b.load_zext(self.marks, state, I8), i64(~int(StateMark.INSIDE)))
         _store_truncated(b, self.marks, state, b.or_(mark, extra_marks), I8)
 
-    def load_fairness_group(self, edge: Value) -> Value:
-        return self.b.load_zext(self.groups, self.b.load_zext(self.labels, edge, I16), I16)
+    def load_fairness_group(self, table: Value, edge: Value) -> Value:
+        return self.b.load_zext(table, self.b.load_zext(self.labels, edge, I16), I16)
 
     def scan_component(self, begin: Value, end: Value) -> Value:
         """Emit a scan of the fairness groups enabled and taken in an SCC. Return a test for an accepting cycle."""
         b = self.b
+        # Once every group is known to be taken, the remaining edges can be skipped.
+        untaken = b.variable(I64, i64(0))
         with b.for_range(1, self.group_count) as group:
+            is_marker = b.icmp_unsigned("==", b.load_zext(self.presence, group, I16), i64(0))
             b.store_at(self.enabled, group, i64(0))
-            b.store_at(self.taken, group, i64(0))
+            b.store_at(self.taken, group, b.zext(is_marker, I64))
+            untaken.add(b.zext(b.not_(is_marker), I64))
         scc_id, visited = self.sccs.scc_id_at(begin), b.variable(I64, i64(0))
         has_acceptance = b.icmp_unsigned("!=", self.required, i64(0))
-        # Once every group is known to be taken, the remaining edges can be skipped.
-        untaken = b.variable(I64, b.sub(self.group_count, i64(1)))
         with b.for_range(begin, end) as position:
             state, stamp = self.sccs.state_at(position), b.add(position, i64(1))
             with b.if_(has_acceptance):
                 visited.set(b.or_(visited.get(), b.load_zext(self.acceptance, state, I16)))
             with b.if_(b.icmp_unsigned("!=", untaken.get(), i64(0))), for_each_edge(b, self.offsets, state) as edge:
-                group = self.load_fairness_group(edge)
-                with b.if_(b.icmp_unsigned("!=", group, i64(0))):
-                    with b.if_(b.icmp_unsigned("!=", b.load_at(self.stamps, group), stamp)):
-                        b.store_at(self.stamps, group, stamp)
-                        b.store_at(self.enabled, group, b.add(b.load_at(self.enabled, group), i64(1)))
-                    with b.region("outside") as outside:
-                        b.branch_if(b.icmp_unsigned("!=", b.load_at(self.taken, group), i64(0)), outside)
-                        target = b.load_zext(self.targets, edge, I32)
-                        b.branch_if(b.icmp_unsigned("==", target, i64(NO_TARGET)), outside)
-                        b.branch_if(b.icmp_unsigned("!=", b.load_zext(self.low, target, I32), scc_id), outside)
-                        b.store_at(self.taken, group, i64(1))
-                        untaken.add(i64(-1))
+                # Nothing reads the count of group 0.
+                group = self.load_fairness_group(self.enabling, edge)
+                with b.if_(b.icmp_unsigned("!=", b.load_at(self.stamps, group), stamp)):
+                    b.store_at(self.stamps, group, stamp)
+                    b.store_at(self.enabled, group, b.add(b.load_at(self.enabled, group), i64(1)))
+                group = self.load_fairness_group(self.groups, edge)
+                with b.if_(b.icmp_unsigned("!=", group, i64(0))), b.region("outside") as outside:
+                    b.branch_if(b.icmp_unsigned("!=", b.load_at(self.taken, group), i64(0)), outside)
+                    target = b.load_zext(self.targets, edge, I32)
+                    b.branch_if(b.icmp_unsigned("==", target, i64(NO_TARGET)), outside)
+                    b.branch_if(b.icmp_unsigned("!=", b.load_zext(self.low, target, I32), scc_id), outside)
+                    b.store_at(self.taken, group, i64(1))
+                    untaken.add(i64(-1))
         # Reset the stamps, because the next call reuses the positions.
         with b.for_range(1, self.group_count) as group:
             b.store_at(self.stamps, group, i64(0))
@@ -410,10 +415,13 @@ class _FairSccEmitter:
         return b.and_(b.not_(transient), b.icmp_unsigned("==", b.and_(visited.get(), self.required), self.required))
 
     def is_starved(self, group: Value) -> Value:
-        """Emit a test that a fairness group is enabled somewhere in the SCC but never taken inside it."""
+        """Emit a test that a fairness group is enabled somewhere in the SCC, but neither taken nor excused in it."""
         b = self.b
-        enabled = b.icmp_unsigned("!=", b.load_at(self.enabled, group), i64(0))
-        return b.and_(enabled, b.icmp_unsigned("==", b.load_at(self.taken, group), i64(0)))
+        enabled = b.load_at(self.enabled, group)
+        # A state that enables a group also has its message, so the counts differ only if another state excuses it.
+        present = b.load_at(self.enabled, b.load_zext(self.presence, group, I16))
+        is_owed = b.and_(b.icmp_unsigned("!=", enabled, i64(0)), b.icmp_unsigned("==", enabled, present))
+        return b.and_(is_owed, b.icmp_unsigned("==", b.load_at(self.taken, group), i64(0)))
 
     def check_starvation(self, size: Value) -> tuple[Value, Value]:
         """Emit two tests on the fairness groups that an SCC enables but never takes: whether any is enabled in every
@@ -433,7 +441,7 @@ class _FairSccEmitter:
         with b.for_range(begin, end) as position:
             state = self.sccs.state_at(position)
             with b.region("kept") as done, for_each_edge(b, self.offsets, state) as edge:
-                group = self.load_fairness_group(edge)
+                group = self.load_fairness_group(self.enabling, edge)
                 with b.if_(b.icmp_unsigned("!=", group, i64(0))):
                     strong = b.icmp_unsigned("!=", b.load_zext(self.strong, group, I8), i64(0))
                     with b.if_(b.and_(strong, self.is_starved(group))):

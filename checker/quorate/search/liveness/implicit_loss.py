@@ -1,8 +1,8 @@
 """The second search of a temporal property, in which the default network loses messages.
 
 A default network without `loss=` has *implicit* loss. The first search has no losses, and alone gives the counts and
-the safety verdicts. A temporal property must hold in both, because the lossy model also makes the handlers strongly
-fair, and so does not include every fair run of the first (see `language/fair_loss.py`).
+the safety verdicts. A temporal property must hold in both, because the lossy model also makes the handlers fair for
+each message, and so does not include every fair run of the first (see `language/fair_loss.py`).
 """
 
 from __future__ import annotations

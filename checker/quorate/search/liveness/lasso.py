@@ -11,7 +11,14 @@ from numpy.typing import NDArray
 
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.search.bfs import NO_PARENT
-from quorate.search.liveness.graph import AcceptanceBits, FairnessTable, GraphBfs, StateMask, TransitionGraph
+from quorate.search.liveness.graph import (
+    AcceptanceBits,
+    FairnessTable,
+    GraphBfs,
+    StateMask,
+    TransitionGraph,
+    path_to_fairness_goal,
+)
 from quorate.search.liveness.threads import ThreadGraph, thread_graphs
 
 MAX_CYCLE_ENTRIES = 16
@@ -90,7 +97,7 @@ def to_model_lasso(graph: TransitionGraph, lasso: Lasso) -> Lasso:
 
 
 class _FairnessGoals:
-    """The groups of one table that a cycle from `entry` has yet to take or, if they are weakly fair, to disable.
+    """The groups of one table that a cycle from `entry` has yet to take or, if weakly fair, to disable or excuse.
 
     On a quotient graph, `threads` has the thread graphs of all groups, and the sets of groups are renamed at each step
     to match the current representative.
@@ -105,9 +112,12 @@ class _FairnessGoals:
         self.group_swaps = (
             None if graph.permutations is None else graph.permutations.group_swaps(fairness.groups, fairness.strong)
         )
-        self.pending_weak = {group for group in self.enabled_groups(entry) if not fairness.strong[group]}
+        self.pending_weak = {
+            group for group in self.enabled_groups(entry) if fairness.presence[group] and not fairness.strong[group]
+        }
         self.pending_strong: set[int] = set()
         self.taken: set[int] = set()
+        """The groups that the cycle has taken or excused."""
 
     @property
     def pending(self) -> set[int]:
@@ -116,12 +126,16 @@ class _FairnessGoals:
     def enabled_groups(self, state: int) -> set[int]:
         """Return the fairness groups enabled in a state. Pruned steps count as enabled."""
         first, end = int(self.graph.offsets[state]), int(self.graph.offsets[state + 1])
-        return set(self.fairness.groups[self.graph.labels[first:end]].tolist()) - {0}
+        return set(self.fairness.enabling[self.graph.labels[first:end]].tolist()) - {0}
 
     def record_state(self, state: int) -> None:
         enabled = self.enabled_groups(state)
         self.pending_weak &= enabled
-        self.pending_strong |= {group for group in enabled if self.fairness.strong[group]} - self.taken
+        self.taken |= {
+            group for group, marker in enumerate(self.fairness.presence.tolist()) if marker in enabled
+        } - enabled
+        self.pending_strong |= {group for group in enabled if self.fairness.strong[group]}
+        self.pending_strong -= self.taken
 
     def record_step(self, edge: int) -> None:
         group = int(self.fairness.groups[self.graph.labels[edge]])
@@ -193,8 +207,9 @@ class _FairCycleBuilder:
         paths = []
         for goals in self.fairness:
             if goals.threads is None:
-                search = GraphBfs(self.graph, self.inside, wanted, goals.fairness, goals.pending)
-                paths.append(search.edges_to_goal([start]))
+                paths.append(
+                    path_to_fairness_goal(self.graph, self.inside, [start], goals.fairness, goals.pending, wanted)
+                )
             else:
                 paths += [threads.path_to_goal(start, goals.pending) for threads in goals.threads]
         if self.missing_bits and self.graph.permutations is not None:

@@ -42,9 +42,8 @@ class LassoReplay(RunReplay):
         trace = self.replay.build_trace("recoverable", prop.name, states, reason=reason)
         return with_notes(trace, UnrecoverableStates(count))
 
-    def bad_prefix_trace(self, prop: Property, path: tuple[int, ...]) -> Trace:
-        """Return the trace of a finite path that violates a temporal property on every continuation."""
-        states = self.decode_states(path)
+    def bad_prefix_trace(self, prop: Property, states: list[State]) -> Trace:
+        """Return the trace of a finite run that violates a temporal property on every continuation."""
         verdict = LassoVerdict(prop, self.model, states)
         if not verdict.is_bad_prefix:
             raise self.replay.mismatch(f"a finite prefix violates {prop.name} in the kernel, but not in Python")

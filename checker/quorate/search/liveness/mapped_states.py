@@ -21,6 +21,8 @@ from quorate.language.types import Type
 type PackedStates = NDArray[np.uint64]
 """Packed states, one row of 64-bit words each."""
 STATES_PER_CHUNK = 1 << 14
+OUTSIDE_TYPE = ("range", "capacity")
+"""The kinds of fault by which an image leaves the types of the target model."""
 
 
 class MappingFailure(Exception):  # noqa: N818 - it is reported as a trace
@@ -57,8 +59,9 @@ class StateMapper:
         ]
         self.words = target.layout.words
 
-    def map_states(self, states: PackedStates) -> PackedStates:
-        """Return the mapped states. Raises MappingFailure if the mapping fails in one of them."""
+    def map_states(self, states: PackedStates, unfit: list[int] | None = None) -> PackedStates:
+        """Return the mapped states. Raises MappingFailure if the mapping fails in one of them. If `unfit` is given, it
+        gets the index of each state whose image is outside the target's types, which is then no failure."""
         mapped = np.zeros((len(states), self.words), np.uint64)
         copy_variables(self.copied, states, mapped)
         if not self.outputs:
@@ -68,14 +71,14 @@ class StateMapper:
             chunk = states[first : first + chunk_size]
             combined = np.zeros((len(chunk), self.kernel.layout.words), np.uint64)
             copy_variables(self.inputs, chunk, combined)
-            results, count = self._run_kernel(combined)
+            results, count = self._run_kernel(combined, first, unfit)
             copy_variables(self.outputs, results[:count], mapped[first : first + count])
             if count < len(chunk):
                 raise MappingFailure(first + count)
         return mapped
 
-    def _run_kernel(self, states: PackedStates) -> tuple[PackedStates, int]:
-        """Run the compiled mapping on `states`. Return its output and the number of states mapped before any error."""
+    def _run_kernel(self, states: PackedStates, first: int, unfit: list[int] | None) -> tuple[PackedStates, int]:
+        """Map `states`, which start at index `first`. Return the output and the number of states before any error."""
         count, words = len(states), self.kernel.layout.words
         capacity = count + self.kernel.fan_out
         buffer, origins = np.zeros((capacity + 1, words), np.uint64), np.zeros(capacity + 1, np.uint64)
@@ -97,6 +100,11 @@ class StateMapper:
             job[cell] = array.ctypes.data
         job[Job.CAPACITY], job[Job.END] = capacity, count
         self.kernel.expand[0](ctypes.addressof(job))
+        while unfit is not None and job[Job.STOP_REASON] and system.sites[job[Job.DETAIL]].kind in OUTSIDE_TYPE:
+            unfit.append(first + job[Job.FIRST])
+            job[Job.FIRST] = job[Job.FILLED] = job[Job.FIRST] + 1
+            job[Job.STOP_REASON] = ExpansionStop.NONE
+            self.kernel.expand[0](ctypes.addressof(job))
         done = int(job[Job.FIRST]) if job[Job.STOP_REASON] == ExpansionStop.FAULT else count
         return buffer, done
 

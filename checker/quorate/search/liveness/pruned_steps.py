@@ -31,8 +31,8 @@ def find_pending_bounds(
     is_pending = np.zeros(graph.state_count, bool)
     is_pending[states[query.undecided]] = True
     edges = graph.edges_at_other_bounds()
-    sources = np.searchsorted(graph.offsets[1:], edges, side="right")
-    labels = graph.labels[edges]
+    sources = graph.sources_of(edges)
+    labels = graph.labels[: graph.edge_count][edges]
     is_undecided = (graph.live & np.uint8(StateFlags.RESTRICTED)) != 0
     for table in fairness:
         is_undecided[sources[table.groups[labels] != 0]] = True

@@ -25,7 +25,12 @@ class QuotientGraph(TransitionGraph):
     edge_bytes = EDGE_BYTES + 4
 
     def __init__(
-        self, search: BreadthFirstSearch, label_args: Mapping[str, tuple[str, ...]], cache_dir: Path | None
+        self,
+        search: BreadthFirstSearch,
+        label_args: Mapping[str, tuple[str, ...]],
+        cache_dir: Path | None,
+        *,
+        keeps_dropped: bool = False,
     ) -> None:
         assert search.canonicalizer is not None
         assert search.symmetry_finder is not None
@@ -35,7 +40,7 @@ class QuotientGraph(TransitionGraph):
         self.positions = [first for node in nodes for first in range(node.n)]
         self.identity = np.arange(len(self.positions), dtype=np.uint8)
         self.known_orders = {self.identity.tobytes(): 0}
-        super().__init__(search, label_args, cache_dir)
+        super().__init__(search, label_args, cache_dir, keeps_dropped=keeps_dropped)
         self.label_swaps = label_swaps(self.system, self.label_ranges, nodes)
         orders = np.frombuffer(b"".join(self.known_orders), np.uint8).reshape(-1, len(self.identity))
         self.permutations: EdgePermutations = EdgePermutations(self.permutation_ids, orders, self.label_swaps)

@@ -21,10 +21,17 @@ from quorate.language.source.locations import find_declaration
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit
-from quorate.search.liveness.edges_codegen import NO_TARGET
+from quorate.search.liveness.edges_codegen import LUCKY_BIT, NO_TARGET
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.fairness import EdgeLabels, fairness_arguments
-from quorate.search.liveness.graph import FairnessTable, StateMask, TransitionGraph, array_addresses, packed_states
+from quorate.search.liveness.graph import (
+    FairnessTable,
+    StateIds,
+    StateMask,
+    TransitionGraph,
+    array_addresses,
+    packed_states,
+)
 from quorate.search.liveness.lasso import bfs_path
 from quorate.search.liveness.mapped_states import PackedStates, StateMapper
 from quorate.search.liveness.postponed_steps import postponing_states
@@ -53,6 +60,10 @@ class _SeededSearch(BreadthFirstSearch):
         self.stats.depth = 1
 
 
+def _kernel_arguments(graph: TransitionGraph, images: StateIds) -> tuple[int, ...]:
+    return *array_addresses(graph.offsets, graph.targets), graph.state_count, images.ctypes.data
+
+
 class RefinementChecker:
     """A checker that each step of a concrete state graph maps to a step of the abstract model, or stutters."""
 
@@ -63,8 +74,8 @@ class RefinementChecker:
         model._object_findings.abstract_models[prop.name] = self.abstract
         location = find_declaration(type(model), prop.name)
         span = None if location is None else location.span()
-        mapper = StateMapper(model, graph.search.kernel.layout, prop.mapping, kernel, self.abstract, span)
-        mapped = mapper.map_states(packed_states(graph.search))
+        self.mapper = StateMapper(model, graph.search.kernel.layout, prop.mapping, kernel, self.abstract, span)
+        mapped = self.mapper.map_states(packed_states(graph.search))
         allowed = set(enumerate_initial_states(self.abstract, kernel, limits, graph.search.interrupted).states)
         ends = graph.search.level_ends
         starts = mapped[: ends[0] if ends else None]
@@ -79,20 +90,20 @@ class RefinementChecker:
             if getattr(reached.why, "limit", "") != "depth":
                 raise
         self.abstract_graph = TransitionGraph(self.search, fairness_arguments(self.abstract), cache_dir)
+        self.labels = EdgeLabels(self.abstract, kernel.system, self.abstract_graph.label_ranges)
         self.images = self.abstract_graph.lookup_ids(mapped)
-        self.arguments = *array_addresses(graph.offsets, graph.targets), graph.state_count, self.images.ctypes.data
 
     def close(self) -> None:
         self.search.close()
 
-    def find_unmatched_step(self) -> tuple[tuple[int, ...] | None, bool]:
+    def find_unmatched_step(self, graph: TransitionGraph, images: StateIds) -> tuple[tuple[int, ...] | None, bool]:
         """Return a path ending in a step that the abstract model lacks, or None. The second result is True if there is
         no such path but the abstract model's bounds leave some steps undecided."""
-        graph, abstract = self.graph, self.abstract_graph
+        abstract = self.abstract_graph
         pruned = ((abstract.live & np.uint8(StateFlags.PRUNED)) != 0).astype(np.uint8)
         unknown = np.zeros(1, np.uint64)
         abstract_arrays = array_addresses(abstract.offsets, abstract.targets, pruned, unknown)
-        edge = self.code.find_unmatched(*self.arguments, *abstract_arrays)
+        edge = self.code.find_unmatched(*_kernel_arguments(graph, images), *abstract_arrays)
         if edge == graph.edge_count:
             return None, bool(unknown[0])
         # States are numbered in breadth-first order, so the first such edge is at minimal depth.
@@ -113,6 +124,17 @@ class RefinementChecker:
         """Return True if the `late=` of the abstract model postpones a step in the image of one of the states."""
         return bool(postponing_states(self.abstract_graph)[self.images[states]].any())
 
+    def lucky_actions(self, states: StateMask) -> tuple[str, ...]:
+        """Return the fair actions of the abstract model that have a lucky step in the image of one of the states."""
+        abstract = self.abstract_graph
+        is_image = np.zeros(abstract.state_count, bool)
+        is_image[self.images[states]] = True
+        labels = abstract.labels[: abstract.edge_count][
+            abstract.edges_with(LUCKY_BIT) & is_image[abstract.edge_sources()]
+        ]
+        names = dict.fromkeys(self.labels.decode(label)[0] for label in np.unique(labels).tolist())
+        return tuple(name for name in names if any(name in spec.actions for spec in self.abstract._meta.fairness))
+
     @property
     def limiting_bounds(self) -> list[str]:
         """The bounds and constraints that pruned steps of the abstract model."""
@@ -125,30 +147,36 @@ class RefinementChecker:
 
     def starvation_queries(self) -> Iterator[FairCycleQuery]:
         """Yield, per abstract fairness group, a query for a concrete cycle that is unfair to that group."""
-        labels = EdgeLabels(self.abstract, self.search.kernel.system, self.abstract_graph.label_ranges)
-        for table in labels.fairness_tables(self.abstract._meta.fairness):
+        for table in self.labels.fairness_tables(self.abstract._meta.fairness, with_luck=True):
             yield from self._starvation_queries(table)
 
     def _starvation_queries(self, table: FairnessTable) -> Iterator[FairCycleQuery]:
         graph, abstract = self.graph, self.abstract_graph
         sources = abstract.edge_sources(np.uint32)
-        # Of the bounds, only `late=` can leave the abstract fairness undecided.
         postponing = postponing_states(graph)
+        pruned = (graph.live & np.uint8(StateFlags.PRUNED)) != 0
+        has_target = abstract.targets[: abstract.edge_count] != NO_TARGET
         group_ids = table.groups[abstract.labels[: abstract.edge_count]]
         subgraph = copy.copy(graph)
         subgraph.targets = np.empty(graph.edge_count, np.uint32)
         abstract_arrays = array_addresses(abstract.offsets, abstract.targets, abstract.labels, table.groups)
         for group, is_strong in enumerate(table.strong):
-            enabled = np.zeros(abstract.state_count, bool)
-            enabled[sources[group_ids == group]] = True
-            active: StateMask = enabled[self.images]
-            if group == 0 or not active.any():
+            if not table.presence[group] or not (active := abstract.enabling_states(table, group)[self.images]).any():
                 continue
+            # A step beyond the abstract model's own bounds is never pending.
+            within_bounds = np.zeros(abstract.state_count, bool)
+            within_bounds[sources[has_target & (group_ids == group)]] = True
+            pending = within_bounds[self.images]
             subgraph.targets[:] = graph.targets[: graph.edge_count]
-            self.code.remove_group(*self.arguments, *abstract_arrays, group, subgraph.targets.ctypes.data)
+            self.code.remove_group(
+                *_kernel_arguments(graph, self.images), *abstract_arrays, group, subgraph.targets.ctypes.data
+            )
             if is_strong:
-                all_states = np.ones(graph.state_count, bool)
-                acceptance = active.astype(np.uint16)
-                yield FairCycleQuery(subgraph, all_states, None, acceptance, 1, postponing, meets_bound=False)
+                inside = ~abstract.excusing_states(table, group)[self.images]
+                # The step stays pending until it is taken.
+                pending = subgraph.reachable_from(inside, np.flatnonzero(pending))
+                undecided = postponing | (pending & pruned)
+                yield FairCycleQuery(subgraph, inside, None, active.astype(np.uint16), 1, undecided, meets_bound=False)
             else:
-                yield FairCycleQuery(subgraph, active, None, None, 0, active & postponing, meets_bound=False)
+                undecided = (active & postponing) | (pending & pruned)
+                yield FairCycleQuery(subgraph, active, None, None, 0, undecided, meets_bound=False)

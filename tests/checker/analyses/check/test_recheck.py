@@ -101,7 +101,7 @@ def number_by_rank(self, constraint):
     ranges = [labels for labels in self.ranges if labels.action in constraint.actions]
     for labels in ranges:
         groups[labels.base : labels.base + labels.size] = 1 + np.arange(labels.size)
-    return groups, ranges[0].size
+    return groups, [None] * ranges[0].size
 
 
 @pytest.mark.parametrize("model", [Union, Ranges])

@@ -82,12 +82,12 @@ class MeteredInterpreter(PlainInterpreter):
         self.budget.start_call()
         return _MeteredStep(view, is_lazy=False)
 
-    def _declared_choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
+    def declared_choices(self, action: Action, state: State) -> Iterator[tuple[dict[str, Any], State]]:
         # The interpreter lists all values of an argument before it tries the first.
         for name, kind in action.arguments.items():
             if name not in action.contents:
                 self.budget.spend(kind.cardinality // VALUES_PER_UNIT)
-        return super()._declared_choices(action, state)
+        return super().declared_choices(action, state)
 
 
 class _MeteredStep(ObjectStep):

@@ -20,6 +20,13 @@ class Arc(NamedTuple):
 class Vertex(NamedTuple):
     arcs: Sequence[Arc]
     enabled: Set[FairSteps]
+    messages: Set[Hashable] = frozenset()
+    """The messages that are present in fair-loss links."""
+
+    def excuses(self, steps: FairSteps) -> bool:
+        """Return True if a cycle through this vertex need not take the steps."""
+        is_present = steps.message is None or steps.message in self.messages
+        return is_present and not steps.is_strong and steps not in self.enabled
 
 
 def has_fair_cycle(graph: Sequence[Vertex], budget: RecheckBudget) -> bool:
@@ -40,7 +47,7 @@ def fair_components(graph: Sequence[Vertex], budget: RecheckBudget) -> Iterator[
                 continue
             enabled = [graph[number].enabled for number in component]
             untaken = set[FairSteps]().union(*enabled).difference(*(arc.taken for arc in arcs))
-            starved = {steps for steps in untaken if steps.is_strong or all(steps in each for each in enabled)}
+            starved = {steps for steps in untaken if not any(graph[number].excuses(steps) for number in component)}
             if not starved:
                 yield component
                 continue

@@ -26,6 +26,8 @@ class FairSteps(NamedTuple):
     name: str
     is_strong: bool
     values: Hashable
+    message: Hashable = None
+    """The message of a handler that is weakly fair under loss. Only a state that has it can excuse the handler."""
 
 
 @dataclass
@@ -148,7 +150,8 @@ class LazyStateSpace:
             arguments = [step.arguments[name] for name in self._actions[step.action].arg_names if spec.where]
             if spec.where is None or condition_holds(spec.where, self.model, *arguments):
                 values = per_values(self.model, spec, self._actions[step.action], step.arguments)
-                yield FairSteps(spec.name, spec.strength == "strong", values)
+                message = values[0] if spec.is_weak_under_loss else None
+                yield FairSteps(spec.name, spec.strength == "strong", values, message)
 
     def _is_within_constraints(self, state: State) -> bool:
         return all(self.holds(constraint, state) for constraint in self._constraints)

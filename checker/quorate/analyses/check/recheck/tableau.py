@@ -9,6 +9,7 @@ from typing import NamedTuple, assert_never
 
 from quorate.analyses.check.recheck.cycles import Arc, Vertex, fair_components, has_fair_cycle
 from quorate.analyses.check.recheck.state_space import LazyStateSpace
+from quorate.language.fair_loss import messages_in_transit
 from quorate.language.properties.ltl import Formula
 from quorate.language.state import State
 
@@ -65,7 +66,7 @@ def has_violating_execution(
                 arcs.append(Arc(number_of(_Position(target, remainder)), taken, postponed))
             if successors.pruned.difference(stopping) or state in dead_ends:
                 arcs.append(Arc(number_of(stuttering._replace(is_beyond_bound=True)), frozenset(), postponed))
-        graph.append(Vertex(arcs, enabled))
+        graph.append(Vertex(arcs, enabled, messages_in_transit(state)))
         transient_graph.append(Vertex(arcs if is_postponing else (), available))
     if has_fair_cycle(graph, space.budget):
         return True

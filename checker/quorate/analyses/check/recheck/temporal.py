@@ -7,6 +7,7 @@ from collections.abc import Collection, Container, Mapping
 from quorate.analyses.check.recheck.cycles import Arc, Vertex, has_fair_cycle
 from quorate.analyses.check.recheck.state_space import FairSteps, LazyStateSpace
 from quorate.analyses.check.recheck.tableau import has_violating_execution
+from quorate.language.fair_loss import messages_in_transit
 from quorate.language.properties.base import Property
 from quorate.language.refinement import Refinement
 from quorate.language.state import State
@@ -52,13 +53,13 @@ def _can_starve(
         own = space.successors(state)
         mapped = abstract.successors(image)
         is_enabled = starved in mapped.enabled
-        # The cycle must enable strongly fair steps somewhere, and weakly fair steps everywhere.
-        if not is_enabled and not starved.is_strong:
+        # The cycle must enable the steps somewhere, and excuse them nowhere.
+        if Vertex((), mapped.enabled, messages_in_transit(image)).excuses(starved):
             graph.append(Vertex((), own.enabled))
             continue
         postponed = frozenset(() if is_enabled else [starved])
         avoided = {target for target, taken in mapped.steps if starved in taken}
         arcs = [Arc(numbers[target], taken, postponed) for target, taken in own.steps if images[target] not in avoided]
         stuttering = Arc(numbers[state], frozenset(), postponed)
-        graph.append(Vertex([*arcs, stuttering], own.enabled))
+        graph.append(Vertex([*arcs, stuttering], own.enabled, messages_in_transit(state)))
     return has_fair_cycle(graph, space.budget)

@@ -17,8 +17,8 @@ import z3
 from quorate.analyses.prove.liveness.solver import LivenessSolver
 from quorate.analyses.prove.parameterized.comprehensions import is_enumerable
 from quorate.analyses.prove.parameterized.scalar_encodings import FirstOrderScalar, ValueShape
-from quorate.analyses.prove.parameterized.statements import ParameterizedStep, encode_action
-from quorate.analyses.prove.parameterized.values import Value, equal_terms, for_all, free_variables
+from quorate.analyses.prove.parameterized.statements import ParameterizedExecutor, ParameterizedStep, encode_action
+from quorate.analyses.prove.parameterized.values import TaggedRecord, Value, equal_terms, for_all, free_variables
 from quorate.compiler import ir
 from quorate.data.reasons.liveness import FairnessNotUsed
 from quorate.data.verdict import FairAction
@@ -48,6 +48,7 @@ class FairStep:
         self.choices = actions[number].choices
         self.rivals = [index for index, action in enumerate(actions) if action.name in constraint.actions]
         self.fairness = FairAction(constraint.name, constraint.strength, constraint.per)
+        self.is_weak_under_loss = constraint.is_weak_under_loss
         if constraint.where is not None:
             raise CannotEncode("`where=` selects only some of its steps")
         if any(has_unbounded_int(choice.domain.type) for choice in self.choices):
@@ -74,9 +75,21 @@ class FairStep:
         return self._encode(self.solver.before, self.solver.transition(self.number).arguments).enabled
 
     def is_useful(self, state: list[Value], is_quiet: StepTest) -> BoolTerm:
-        """Return the condition that the step with `arguments` is enabled in `state`, and is not quiet."""
+        """Return the condition that the step with `arguments` is enabled in `state`, and is not quiet. A handler that
+        is weakly fair under loss gets its message first."""
+        if self.is_weak_under_loss:
+            state = self._with_message(state)
         step = self._encode(state, self.arguments)
         return _closed(and_(step.enabled, not_(is_quiet(state, step.after))))
+
+    def _with_message(self, state: list[Value]) -> list[Value]:
+        solver = self.solver
+        network: Any = solver.system.actions[self.number].receives
+        domain: Any = self.choices[0].domain
+        message = TaggedRecord(domain.option, self.arguments[0])
+        executor = ParameterizedExecutor(solver.theory, solver.system, [state, state], f"fair step {self.number}", {})
+        contents = executor.add_or_discard(domain.container.type, state[network], message, add=True)
+        return [contents if variable == network else value for variable, value in enumerate(state)]
 
     def is_idle(self, is_quiet: StepTest, constant: Collection[int]) -> BoolTerm:
         """Return the condition that every enabled step from the state `solver.before` is quiet. A quiet step leaves at

@@ -9,7 +9,7 @@ Take a fair run that violates the property, and collect *facts*, which hold in a
    (a) while the step is useful, no late step that changes the state counts toward the same fairness
        constraint, and
    (b) late steps keep it useful. Strong fairness does not need (b) if (a) also holds while the step
-       is not useful.
+       is not useful. A loss does not excuse a weak handler, so for one, (b) ignores whether its message is present.
 3. Conclude if the facts imply the goal, which contradicts the violation.
 
 The first facts are the invariants, "the goal is false", and the premise of a `leads_to` if every step

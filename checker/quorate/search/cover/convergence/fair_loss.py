@@ -5,7 +5,8 @@ together with the message that its steps receive. A duty is due if it needs no m
 and again. The run can discharge a duty, and stay where it is, only with a step that merely sends.
 
 A message is *fatal* if it has a duty whose steps all leave the local state, are pruned, or send a fatal message. A run
-can rest exactly if `NO_MESSAGE` is not fatal. Losses enable a send again, so weak and strong fairness do not differ.
+can rest exactly if `NO_MESSAGE` is not fatal. Weak and strong fairness do not differ. Losses enable a send again, and
+a handler of a fatal message refuses it only while another fatal message is present.
 """
 
 from __future__ import annotations
