@@ -56,7 +56,7 @@ class Draft:
         self.spec_has_bound = random.random() < 0.2
         arguments = ["", "", "i", "m"] if "loss" in features else ["", "", "i", random.choice(["i", "m"])]
         self.methods = [self._method(f"step_{number}", argument) for number, argument in enumerate(arguments)]
-        self.goal = random.choice(["self.x >= 1", "self.x >= 2", "self.x >= 1 or all(self.on.values())"])
+        self.goal = random.choice(["self.x >= 1", "self.x >= 1", "self.x >= 2", "self.x >= 1 or all(self.on.values())"])
         self.safe = f"self.x <= {random.choice([1, 2, 2, 3])}"
 
     def _method(self, name, argument):
@@ -69,14 +69,21 @@ class Draft:
         effects = [grow, grow, toggle, toggle, ["self.x = max(self.x, 1)"]]
         effects += [[f"self.on[{node}] = True"], [f"self.on[{node}] = not self.on[{node}]"]] * bool(node)
         effects += [["require(self.x < 2)", "self.x += 2"], ["self.x = 0"]] * (self.random.random() < 0.4)
-        if "loss" in features and self.random.random() < 0.8:
+        if "loss" in features and self.random.random() < 0.9:
             # One action keeps sending, and only the handler makes progress.
             if name == "step_0":
                 sends = ["for j in self.N:", "    self.net.send(self.Ping(dst=j))"]
                 return Method(name, argument, ["self.busy = not self.busy", *sends], "weak", is_each=False)
-            effects = [effect for effect in effects if "self.x" not in effect[-1]]
+            effects = [toggle, [f"self.on[{node}] = not self.on[{node}]"] if node else toggle]
             if argument == "m":
-                guards = ["self.busy", "not self.busy", "self.busy == self.on[m.dst]", "True"]
+                guards = [
+                    "self.busy",
+                    "not self.busy",
+                    "self.busy == self.on[m.dst]",
+                    "self.busy",
+                    "not self.busy",
+                    "True",
+                ]
                 effects = [grow]
         lines = []
         if "picks" in features and self.random.random() < 0.6:
@@ -429,5 +436,6 @@ def test_every_engine_agrees_with_the_oracle(features, seed, tmp_path, monkeypat
         assert outcome(verdict) in {*expected[name], "inconclusive", "vacuous"}, name
 
     monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
+    monkeypatch.setattr(reduction, "MIN_PERMUTATIONS", 2)
     for item in exact_results(model, expected, draft):
         assert outcome(item.verdict) in {*expected[item.name], "vacuous"}, f"{item.name} with symmetry"

@@ -105,6 +105,10 @@ def _first_divergence(recorded: Sequence[StepData], replayed: Sequence[StepData]
     return None
 
 
+def _ending_in(step: StepData, runs: Sequence[Execution]) -> list[Execution]:
+    return [run for run in runs if data_equal(run.last_state.to_data(), step.state)]
+
+
 class _UndecidedError(Exception):
     """The outcome of the replay cannot be determined."""
 
@@ -147,7 +151,7 @@ class _Rerunner:
                 if (violation := self._find_dropped_violation(watched, dropped)) is not None:
                     return violation
                 if self._may_end_in_dropped_state(number):
-                    extended += dropped
+                    extended = _ending_in(step, dropped) or [*extended, *dropped]
             if not extended:
                 return self._diagnose_step(runs, step, number)
             runs = extended
@@ -184,8 +188,8 @@ class _Rerunner:
         first = self.recorded.steps[0]
         if self.recorded.kind != "induction":
             runs = initial_executions(self.model, first)
-            if not runs and self._may_end_in_dropped_state(0):
-                runs = initial_executions(self.model, first, dropped=True)
+            if self._may_end_in_dropped_state(0):
+                runs = _ending_in(first, initial_executions(self.model, first, dropped=True)) or runs
             if not runs:
                 raise _UndecidedError(reasons.ModelCannotStart(self.model_name))
             return runs

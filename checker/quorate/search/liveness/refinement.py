@@ -21,7 +21,7 @@ from quorate.language.source.locations import find_declaration
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit
-from quorate.search.liveness.edges_codegen import LUCKY_BIT, NO_TARGET
+from quorate.search.liveness.edges_codegen import NO_TARGET
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.fairness import EdgeLabels, fairness_arguments
 from quorate.search.liveness.graph import (
@@ -60,10 +60,6 @@ class _SeededSearch(BreadthFirstSearch):
         self.stats.depth = 1
 
 
-def _kernel_arguments(graph: TransitionGraph, images: StateIds) -> tuple[int, ...]:
-    return *array_addresses(graph.offsets, graph.targets), graph.state_count, images.ctypes.data
-
-
 class RefinementChecker:
     """A checker that each step of a concrete state graph maps to a step of the abstract model, or stutters."""
 
@@ -90,7 +86,6 @@ class RefinementChecker:
             if getattr(reached.why, "limit", "") != "depth":
                 raise
         self.abstract_graph = TransitionGraph(self.search, fairness_arguments(self.abstract), cache_dir)
-        self.labels = EdgeLabels(self.abstract, kernel.system, self.abstract_graph.label_ranges)
         self.images = self.abstract_graph.lookup_ids(mapped)
 
     def close(self) -> None:
@@ -103,12 +98,16 @@ class RefinementChecker:
         pruned = ((abstract.live & np.uint8(StateFlags.PRUNED)) != 0).astype(np.uint8)
         unknown = np.zeros(1, np.uint64)
         abstract_arrays = array_addresses(abstract.offsets, abstract.targets, pruned, unknown)
-        edge = self.code.find_unmatched(*_kernel_arguments(graph, images), *abstract_arrays)
+        edge = self.code.find_unmatched(*self._kernel_arguments(graph, images), *abstract_arrays)
         if edge == graph.edge_count:
             return None, bool(unknown[0])
         # States are numbered in breadth-first order, so the first such edge is at minimal depth.
         source = int(np.searchsorted(graph.offsets, edge, side="right")) - 1
         return (*bfs_path(graph, source), int(graph.targets[edge])), False
+
+    def _kernel_arguments(self, graph: TransitionGraph, images: StateIds) -> tuple[int, ...]:
+        # Any further states have no steps, and their images may be no states of the abstract graph.
+        return *array_addresses(graph.offsets, graph.targets), self.graph.state_count, images.ctypes.data
 
     def only_stutters(self) -> bool:
         """Return True if no concrete step changes the abstract state."""
@@ -124,17 +123,6 @@ class RefinementChecker:
         """Return True if the `late=` of the abstract model postpones a step in the image of one of the states."""
         return bool(postponing_states(self.abstract_graph)[self.images[states]].any())
 
-    def lucky_actions(self, states: StateMask) -> tuple[str, ...]:
-        """Return the fair actions of the abstract model that have a lucky step in the image of one of the states."""
-        abstract = self.abstract_graph
-        is_image = np.zeros(abstract.state_count, bool)
-        is_image[self.images[states]] = True
-        labels = abstract.labels[: abstract.edge_count][
-            abstract.edges_with(LUCKY_BIT) & is_image[abstract.edge_sources()]
-        ]
-        names = dict.fromkeys(self.labels.decode(label)[0] for label in np.unique(labels).tolist())
-        return tuple(name for name in names if any(name in spec.actions for spec in self.abstract._meta.fairness))
-
     @property
     def limiting_bounds(self) -> list[str]:
         """The bounds and constraints that pruned steps of the abstract model."""
@@ -147,7 +135,8 @@ class RefinementChecker:
 
     def starvation_queries(self) -> Iterator[FairCycleQuery]:
         """Yield, per abstract fairness group, a query for a concrete cycle that is unfair to that group."""
-        for table in self.labels.fairness_tables(self.abstract._meta.fairness, with_luck=True):
+        labels = EdgeLabels(self.abstract, self.search.kernel.system, self.abstract_graph.label_ranges)
+        for table in labels.fairness_tables(self.abstract._meta.fairness):
             yield from self._starvation_queries(table)
 
     def _starvation_queries(self, table: FairnessTable) -> Iterator[FairCycleQuery]:
@@ -169,7 +158,7 @@ class RefinementChecker:
             pending = within_bounds[self.images]
             subgraph.targets[:] = graph.targets[: graph.edge_count]
             self.code.remove_group(
-                *_kernel_arguments(graph, self.images), *abstract_arrays, group, subgraph.targets.ctypes.data
+                *self._kernel_arguments(graph, self.images), *abstract_arrays, group, subgraph.targets.ctypes.data
             )
             if is_strong:
                 inside = ~abstract.excusing_states(table, group)[self.images]
