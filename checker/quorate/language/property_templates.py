@@ -54,6 +54,7 @@ class TemplateProperty(Property):
 
     def __init__(self, kind: PropertyKind, rule: FunctionType, applied: dict[str, tuple[Takes, Any]]) -> None:
         vars(self).update(kind=kind, given=rule.__name__, rule=rule, applied=applied)
+        self.__post_init__()
 
     def __set_name__(self, owner: type, name: str) -> None:
         vars(self)["given"] = name

@@ -88,9 +88,10 @@ class Counter(Model):
     ),
     Entry(
         "Q008",
-        "non-property in `properties`",
-        "Add a decorator such as `@invariant`, or remove the entry. An entry of `uses` must be an invariant or lemma "
-        "of the model. A keyword of a temporal property quantifies it over a type: `@eventually(w=Worker)`.",
+        "unused property, or non-property in `properties`",
+        "A property must be an attribute of a model, or be listed in its `properties` or `lemmas`. "
+        "An entry of these lists needs a decorator such as `@invariant`. An entry of `uses` must be an invariant or "
+        "lemma of the model. A keyword of a temporal property quantifies it over a type: `@eventually(w=Worker)`.",
         """\
 def small(m):
     return m.n < 2

@@ -12,6 +12,7 @@ from quorate.language.actions import ActionDeclaration
 from quorate.language.params import Expression
 from quorate.language.properties.base import Property
 from quorate.language.properties.ltl import Predicate
+from quorate.language.properties.usage import mark_used
 
 
 @dataclass(frozen=True)
@@ -69,6 +70,7 @@ def expected(predicate: Any = None, *, reward: Any = None) -> Any:
 
 
 def _as_predicate(value: Any) -> Callable[..., bool]:
+    mark_used([value])
     predicate = value.predicate if isinstance(value, Property) else value
     if not isinstance(predicate, types.FunctionType):
         hint = "apply it to a method that returns a bool"

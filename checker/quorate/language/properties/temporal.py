@@ -16,6 +16,7 @@ from quorate.language.declarations import as_declaration
 from quorate.language.hints.declaration_hints import LTL_USAGE
 from quorate.language.properties.base import LTL_SHORTHANDS, Property, leads_to_operands
 from quorate.language.properties.ltl import Formula, Operator
+from quorate.language.properties.usage import mark_used
 
 SETTING_TYPES = (int, float, str, types.NoneType, types.FunctionType)
 """The classes of keyword values that are meant as a setting, because a property cannot be quantified over them."""
@@ -62,6 +63,7 @@ def _as_formula(value: Any, operator: str) -> Formula:
         hint = "write not_(is_served) for `not`, and and_(is_paid, is_served) for `and`"
     if not isinstance(value, Property) or not isinstance(value.predicate, types.FunctionType):
         raise DeclarationError("Q021", f"{name} needs predicates or formulas, not {value!r}", hint)
+    mark_used([value])
     if value.each:
         msg, arg = f"{value.name} has an argument {value.each[0][0]}, so {name} cannot use it", value.each[0][0]
         raise DeclarationError("Q021", msg, f"quantify the whole formula instead: {name}(..., {arg}=...)")
@@ -86,6 +88,7 @@ def _quantify(prop: Property, each: Mapping[str, Any]) -> Property:
     for name in unused:
         msg = f"{prop.name} does not take {name}"
         raise DeclarationError("Q008", msg, f"write def {prop.predicate.__name__}(self, {name})")
+    mark_used([prop])
     return replace(prop, each=tuple((name, as_declaration(kind)) for name, kind in each.items()))
 
 
@@ -135,7 +138,8 @@ def leads_to(premise: Any, goal: Any, *, name: str = "", **each: Any) -> Propert
     prop = compose_ltl("always", compose_ltl("implies", premise, compose_ltl("eventually", goal)), name=name, each=each)
     assert prop.formula is not None
     is_atomic = all(isinstance(side, types.FunctionType) for side in leads_to_operands(prop.formula))
-    return replace(prop, kind="leads_to") if is_atomic else prop
+    mark_used([prop])
+    return replace(prop, kind="leads_to" if is_atomic else prop.kind)
 
 
 def always(claim: Any = None, **each: Any) -> Any:
