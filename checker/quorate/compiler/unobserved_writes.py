@@ -17,6 +17,7 @@ from quorate.language.actions import Action, AfterStep
 from quorate.language.types import MapType, SetType, Type
 
 UNOBSERVED_HINT = "keep the variable in a Map by node, and let each node change only its own entry"
+NO_NODE_HINT = "if the action writes through a local, write through self; otherwise give it a node argument"
 
 
 def unobserved_write_errors(
@@ -25,6 +26,7 @@ def unobserved_write_errors(
     """Yield an error for each such write. One that has no site is reported at the `header` of the action."""
     for method in action.after_steps:
         acting = _ActingNode(lowered, method)
+        hint = UNOBSERVED_HINT if method.node else NO_NODE_HINT
         for write in walk_ir(lowered.body):
             if not isinstance(write, ir.Store | ir.Update):
                 continue
@@ -33,7 +35,7 @@ def unobserved_write_errors(
                 key_sites = [step[1] for step in write.target.path if isinstance(step, tuple)]
                 places = [site for site in (*key_sites, getattr(write, "site", ir.NO_SITE)) if site != ir.NO_SITE]
                 span = sites[places[0]].span if places else header
-                yield CompileError("Q620", method.describe_miss(action.name, name), span, UNOBSERVED_HINT)
+                yield CompileError("Q620", method.describe_miss(action.name, name), span, hint)
 
 
 class _ActingNode:

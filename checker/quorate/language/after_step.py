@@ -5,34 +5,36 @@ from __future__ import annotations
 import ast
 import functools
 import itertools
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import DeclarationError
-from quorate.language.actions import Action, AfterStep
+from quorate.language.actions import WRITTEN_BODY, Action, ActionDeclaration, AfterStep
 from quorate.language.code_analysis.call_graph import CallGraph
-from quorate.language.declarations import as_declaration
+from quorate.language.code_analysis.members import method_function
+from quorate.language.declarations import Declaration, as_declaration
 from quorate.language.node_declarations import Node
 from quorate.language.processes.declarations import Process
 from quorate.language.reserved_names import error_at
-from quorate.language.source.writes import written_variable
+from quorate.language.source.locations import is_generated_path
+from quorate.language.source.writes import own_write, root_name, written_variable
+from quorate.language.timers import timer_variables
 from quorate.language.transform.modules import GeneratedModule
-from quorate.language.types import MapType, ModelFault, NetworkType, NodeType, SetType, Type
+from quorate.language.types import MapType, MessageType, ModelFault, NetworkType, NodeType, SetType, Type, loss_actions
 
 STEP_NAME = "written_step_"
 """The name by which a generated body calls the method of its action."""
 _NODE_ATTRIBUTE = "__quorate_after_step__"
-_STEP_ATTRIBUTE = "__quorate_step__"
 
 
 def after_step[Body: Callable[..., Any]](*misused: Any, **node: Any) -> Callable[[Body], Body]:
     """Declare a method that ends every step of a node, to record its history: `@after_step(i=Server)`.
 
     The node is that of a process, the `dst` of the received message, or else the action's first argument of that type.
-    An action is refused if it can change a variable that the method uses at another node. An override needs no
-    decorator.
+    An action is refused if it can change a variable that the method uses at another node. After a step without a node
+    that writes what the method reads, the method runs for every node. An override needs no decorator.
     """
     hint = "write @after_step(i=Server) above def record(self, i)"
     declared = [as_declaration(kind) for kind in node.values()]
@@ -48,26 +50,57 @@ def after_step[Body: Callable[..., Any]](*misused: Any, **node: Any) -> Callable
     return declare
 
 
-def written_body(body: Callable[..., None]) -> Callable[..., None]:
-    """Return the method behind the body of an action, which may be followed by `@after_step` methods."""
-    return getattr(body, _STEP_ATTRIBUTE, body)
-
-
 def with_after_steps(model: Any, actions: tuple[Action, ...]) -> tuple[Action, ...]:
     """Make each step call the `@after_step` methods of its node. An action that is called as a helper does not."""
-    members = [member for base in reversed(model._declaring_classes()) for member in vars(base).items()]
-    marked = [(name, value) for name, value in members if isinstance(value, FunctionType)]
-    nodes = {name: vars(value)[_NODE_ATTRIBUTE] for name, value in marked if _NODE_ATTRIBUTE in vars(value)}
-    methods = [_resolve(model, name, node) for name, node in nodes.items() if model._meta.lookup(name) is not None]
+    methods = [_resolve(model, name, node) for name, node in _declared_methods(type(model)).items()]
     if not methods:
         return actions
     _reject_late_writes(model, methods)
-    # Losing or copying a message is a step of the network, not of its receiver.
-    skipped = {name for name, fault in model.fault_actions.items() if fault in ("loss", "duplication")}
-    return tuple(
-        action if action.kind == "init" or action.name in skipped else _followed_by(model, methods, action)
-        for action in actions
-    )
+    return tuple(action if action.kind == "init" else _followed_by(model, methods, action) for action in actions)
+
+
+def _declared_methods(model: Any) -> dict[str, Node]:
+    """Return the names of the `@after_step` methods of a model class, each with its node type."""
+    members = [member for base in reversed(model._declaring_classes()) for member in vars(base).items()]
+    marked = [(name, value) for name, value in members if isinstance(value, FunctionType)]
+    nodes = {name: vars(value)[_NODE_ATTRIBUTE] for name, value in marked if _NODE_ATTRIBUTE in vars(value)}
+    return {name: node for name, node in nodes.items() if model._meta.lookup(name) is not None}
+
+
+def surviving_records(model: Any, variables: Iterable[str]) -> frozenset[str]:
+    """Return the `variables` of a model class that have no `durable=`, and that only `@after_step` methods write.
+
+    Raises LoadError if an action reads one, because it may then be the node's memory as well as a record.
+    """
+    methods = _declared_methods(model)
+    if not methods:
+        return frozenset()
+    recording = list(CallGraph(model, is_conservative=True).nodes(map(model._meta.lookup, methods)))
+    # A mention suffices, since a method may write through an alias, and a constant may survive too.
+    mentioned = {node.attr for _, node in recording if isinstance(node, ast.Attribute)} - timer_variables(model).keys()
+    declared = {name: model._meta.lookup(name) for name in mentioned.intersection(variables)}
+    records = {name for name, kind in declared.items() if not (kind._declares_durable or kind._may_be_durable)}
+    read = set[str]()
+    for name, action in model._declarations(ActionDeclaration).items() if records else ():
+        # The code that faults and scenarios add is not the protocol's.
+        bodies = filter(None, (method_function(vars(base).get(name)) for base in model.__mro__))
+        written = [body for body in bodies if not is_generated_path(body.__code__.co_filename)]
+        nodes = CallGraph(model).nodes(written[:1] if action.kind != "init" else ())
+        own = [node for function, node in nodes if function.__name__ not in methods]
+        records -= set(map(written_variable, own))
+        read |= {node.attr for node in own if isinstance(node, ast.Attribute)}
+    for name in sorted(records & read):
+        if any(_may_write(node, name, function) for function, node in recording):
+            message = f"only @after_step writes {name}, but an action reads it, so a crash may or may not erase it"
+            raise error_at(model, "Q620", message, name, "write durable=True to keep it, or durable=False to reset it")
+    return frozenset(records - read)
+
+
+def _may_write(node: ast.AST, variable: str, function: FunctionType) -> bool:
+    """Return True if a node writes a variable, or writes through a local, which may be its alias."""
+    write = own_write(node)
+    root = write and root_name(write.place)
+    return written_variable(node) == variable or (root is not None and root.id != function.__code__.co_varnames[0])
 
 
 def history_variables(model: Any) -> dict[str, tuple[str, ...]]:
@@ -92,6 +125,11 @@ def _resolve(model: Any, name: str, node: Node) -> AfterStep:
     if "require" in used:
         message = f"{name} runs after a step, so it cannot disable the step with require"
         raise error_at(type(model), "Q011", message, name, "move the require into the actions")
+    lossy = _reads(model_class, method).intersection(loss_actions(model._meta.variables).values())
+    # The other modes add losses only to a network that no code reads.
+    if lossy and model._loss_mode == "declared":
+        message = f"{name} reads {min(lossy)}, but cannot run after the step that loss=True adds"
+        raise error_at(model_class, "Q620", message, name, "remove loss=True, and drop messages in a @receive handler")
     node_type = model._meta.resolver.type(node)
     watched = [
         variable
@@ -122,6 +160,22 @@ def _uses(model: type, method: FunctionType) -> tuple[set[str], set[str | None]]
     return calls.names([method]), {written_variable(node) for _, node in calls.nodes([method])}
 
 
+@functools.lru_cache(maxsize=64)
+def _reads(model: Any, method: FunctionType) -> set[str]:
+    """Return the variables that a method reads. `self.x[i] = 0` and `self.x[i].add(j)` do not read x, but `+=` does."""
+    nodes = [node for _, node in CallGraph(model, is_conservative=True).nodes([method])]
+    updated = {node.target for node in nodes if isinstance(node, ast.AugAssign)}
+    targets = {root_name(write.place) for node in nodes if node not in updated and (write := own_write(node))}
+    owners = {node for node in nodes if isinstance(node, ast.Name)} - targets
+    # History counts even where it is omitted, so that the ordinary step is the same with and without it.
+    variables = model._declarations(Declaration)
+    return {
+        node.attr
+        for node in nodes
+        if isinstance(node, ast.Attribute) and node.value in owners and node.attr in variables
+    }
+
+
 def _mentions(kind: Type, node_type: NodeType) -> bool:
     return kind == node_type or any(_mentions(part, node_type) for part in kind.parts)
 
@@ -131,20 +185,62 @@ def _followed_by(model: Any, methods: list[AfterStep], action: Action) -> Action
     if len(action.arg_names) < message_count or set(action.arg_names[message_count:]) != action.arguments.keys():
         # The compiler reports the signature.
         return action
-    bound = tuple(replace(method, node=_acting_node(model, action, method.node_type)) for method in methods)
-    calls = tuple(f"self.{method.name}({'.'.join(method.node)})" for method in bound if method.node)
-    body = _step_body(action.body, action.arg_names, calls) if calls else action.body
-    return replace(action, body=body, after_steps=bound)
+    bound, calls = [], []
+    # The bodies that have run so far: a method also sees the writes of the earlier ones.
+    bodies = [action.body]
+    for method in methods:
+        node = _acting_node(model, action, method)
+        seen = replace(method, node=node) if node else _without_node(model, action, method, bodies)
+        if seen.runs_for_all:
+            calls.append(f"for node_ in self.{method.node_type.name}: self.{method.name}(node_)")
+        elif node:
+            calls.append(f"self.{method.name}({'.'.join(node)})")
+        bodies += [model._meta.lookup(method.name)] if node or seen.runs_for_all else []
+        bound.append(seen)
+    body = _step_body(action.body, action.arg_names, tuple(calls)) if calls else action.body
+    return replace(action, body=body, after_steps=tuple(bound))
 
 
-def _acting_node(model: Any, action: Action, node_type: NodeType) -> tuple[str, ...]:
-    """Return the argument and field that name the node of a step, such as ("m", "dst"), or () if it has none."""
+def _without_node(model: Any, action: Action, method: AfterStep, bodies: list[Any]) -> AfterStep:
+    """Return a method as a step without its node sees it. It runs if one of `bodies` writes what it reads."""
+    model_class: Any = type(model)
+    reads = _reads(model_class, model._meta.lookup(method.name))
+    writes = {written_variable(node) for _, node in CallGraph(model_class).nodes(bodies)}
+    for name, kind in model._meta.variables.items():
+        if isinstance(kind, NetworkType) and kind.form != "set" and set(kind.messages) & set(_messages(action)):
+            writes.add(name)
+    if reads & writes and model._meta.types.get(method.node_type.name) == method.node_type:
+        return replace(method, watched=(), runs_for_all=True)
+    # Syntax can miss a write, which is then refused like one at another node.
+    return replace(method, watched=tuple(name for name in model._meta.variables if name in {*method.watched, *reads}))
+
+
+def _messages(action: Action) -> tuple[MessageType, ...]:
+    return () if action.message is None else action.message.options
+
+
+def _acting_node(model: Any, action: Action, method: AfterStep) -> tuple[str, ...]:
+    """Return the argument and field that name the node of a step, such as ("m", "dst"), or () if it has none.
+
+    Raises LoadError for a handler whose message may name its receiver in another way.
+    """
+    node_type, messages = method.node_type, _messages(action)
+    # Losing or copying a message is a step of the network, not of its receiver.
+    if model.fault_actions.get(action.name) in ("loss", "duplication"):
+        return ()
     argument = tuple(name for name in action.arg_names if action.arguments.get(name) == node_type)[:1]
     # A process receives only the messages to its own node.
     if argument and any(isinstance(item, Process) and action.name in item.steps for item in model._declared.values()):
         return argument
-    if action.message is not None and all(option.fields.get("dst") == node_type for option in action.message.options):
+    if messages and all(message.fields.get("dst") == node_type for message in messages):
         return action.arg_names[0], "dst"
+    has_other_node = any(isinstance(kind, NodeType) for kind in action.arguments.values())
+    for message in () if argument else messages:
+        receiver = message.fields.get("dst", None if has_other_node else message)
+        if receiver is not None and _mentions(receiver, node_type):
+            problem = f"{method.name} would miss {action.name}, because {message.name} has no dst={node_type.name}"
+            hint = "call the receiver's field dst, or give the handler an argument for its node, which may be a Party"
+            raise error_at(type(model), "Q620", problem, action.name, hint)
     return argument
 
 
@@ -157,7 +253,7 @@ def _step_body(method: FunctionType, arguments: tuple[str, ...], calls: tuple[st
     lines = [f"def {name}({signature}):", f"{module.bind(STEP_NAME, method)}({signature})", *calls]
     body: FunctionType = module.execute(ast.parse("\n    ".join(lines)).body)[name]
     body.__doc__ = method.__doc__
-    vars(body)[_STEP_ATTRIBUTE] = method
+    vars(body)[WRITTEN_BODY] = method
     return body
 
 

@@ -7,7 +7,7 @@ from collections.abc import Collection
 from types import FunctionType
 from typing import Any
 
-from quorate.language.actions import Action, ActionDeclaration
+from quorate.language.actions import Action, ActionDeclaration, written_body
 from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.collections import Map
 from quorate.language.declarations import Declaration, Int, Option, Var
@@ -96,7 +96,7 @@ def is_generated_tick(member: object) -> bool:
     """Return True for an action, or the declaration of one, that `generate_tick` created."""
     if not isinstance(member, Action | ActionDeclaration):
         return False
-    return member.name == TICK and member.body.__code__.co_filename.startswith(f"<{_FILENAME_PREFIX} ")
+    return member.name == TICK and written_body(member.body).__code__.co_filename.startswith(f"<{_FILENAME_PREFIX} ")
 
 
 def timer_variables(model: Any) -> dict[str, int]:
@@ -123,7 +123,10 @@ def generate_tick(model: Any, paused: Collection[str]) -> ActionDeclaration:
         )
     definition = templates.tick.statements(NONE_DUE=none_due, SOME_RUNNING=disjunction(running), COUNT_DOWN=count_down)
     module = GeneratedModule(f"{_FILENAME_PREFIX} {model.__name__}", templates.GLOBALS)
-    return ActionDeclaration("action", module.execute(definition)[TICK])
+    body = module.execute(definition)[TICK]
+    # The compiler inlines only the functions of a module, and `@after_step` calls this one.
+    body.__module__ = model.__module__
+    return ActionDeclaration("action", body)
 
 
 def _any_timer(condition: Template, timers: ast.expr, depth: int) -> ast.expr:

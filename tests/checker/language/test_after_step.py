@@ -228,6 +228,7 @@ OBSERVED = [
     (OF_TWO, "self.unread[j] = True; self.clock = 1"),
     (HANDLER, "i, j = m.dst, m.src; self.promote(i)"),
     (HANDLER, "row = self.trusts[False][m.dst]; row[m.src] = True"),
+    ("@action\ndef act(self):", "self.leaders = set(self.N)"),
     ("@receive(Shout, i=N)\ndef act(self, m, i):", "self.leads[i] = True"),
 ]
 UNOBSERVED = [
@@ -242,7 +243,7 @@ UNOBSERVED = [
     (OF_TWO, "self.chief = j"),
     (OF_TWO, "self.has_led[j] = True"),
     (HANDLER, "self.leads[m.src] = True"),
-    ("@action\ndef act(self):", "self.leaders = set(self.N)"),
+    ("@action\ndef act(self):", "group = self.leaders; group.update(self.N)"),
 ]
 
 

@@ -13,6 +13,8 @@ from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 
 from quorate.data.errors import LoadError, join_names
+from quorate.language.actions import written_body
+from quorate.language.code_analysis.members import member_functions
 from quorate.language.declarations import Declaration
 from quorate.language.model import Model
 from quorate.language.networks import DuplicatingNetworkType
@@ -127,6 +129,17 @@ def _has_sequence(model: Model) -> bool:
     return model._has_database and any(re.fullmatch("_.+_used", name) for name in model._meta.variables)
 
 
+def _has_new_after_steps(model: Model) -> bool:
+    """Return True if `@after_step` runs after other steps than in version 2.0.0, or keeps other records."""
+    actions = [action for action in model._meta.actions if action.after_steps]
+    # Fault injection replaces the body of an action that is also a helper, and could drop the methods with it.
+    is_replaced = any(
+        written_body(action.body) not in member_functions(model._meta.lookup(action.name)) for action in actions
+    )
+    runs_for_all = any(method.runs_for_all for action in actions for method in action.after_steps)
+    return is_replaced or runs_for_all or bool(model._surviving_records)
+
+
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
@@ -146,6 +159,7 @@ CORRECTIONS = (
     ),
     Correction("row-order", "1.6.0", "locking reads without order_by", _locks_unordered_rows, forces_restart=False),
     Correction("row-ids", "1.6.0", "the ids that create() takes", _has_sequence, forces_restart=True),
+    Correction("after-step", "2.0.0", "the records of @after_step", _has_new_after_steps, forces_restart=True),
 )
 
 

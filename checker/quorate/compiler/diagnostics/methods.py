@@ -248,7 +248,8 @@ class CrashingPulse(with_faults(Pulse, crash=1)):
         "Q620",
         "change that `@after_step` would miss",
         "The method runs only for the node that takes the step, so its record would miss a change at another node. "
-        "Give that node a step of its own. Index the variable with the acting node itself, not with an equal value.",
+        "Give that node a step of its own. Index the variable with the acting node itself, not with an equal value. "
+        "A message names its receiver in `dst`. With crashes, a record that an action reads needs `durable=`.",
         """\
 class Handover(Model):
     N = Node(2)

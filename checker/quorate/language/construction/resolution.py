@@ -117,10 +117,10 @@ def _resolve_actions(model: Any, resolver: Resolver) -> tuple[Action, ...]:
         if versions.find_version_misuse(action, implied, model._meta.variables) is not None:
             message = f"under loss=True, {action.name} is fair for each message, so its message cannot have a Version"
             raise error_at(type(model), "Q011", message, action.name, "use a bounded Int in the message")
-    resolved = with_after_steps(model, resolved)
     for rewrite in model._action_rewrites:
         resolved = rewrite(model, resolved)
-    return resolved
+    # This comes last, because a rewrite may replace a body.
+    return with_after_steps(model, resolved)
 
 
 def no_variables_error(model: Any, classes: Sequence[type]) -> LoadError:

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from types import FunctionType
 from typing import Any
 
-from quorate.language.actions import Action, ActionDeclaration
+from quorate.language.actions import Action, ActionDeclaration, written_body
 from quorate.language.code_analysis.call_graph import class_functions
 from quorate.language.model import Model
 from quorate.language.reserved_names import error_at
@@ -72,6 +72,8 @@ class SubclassBuilder:
         self.rewrites: list[ActionRewrite] = []
         """Adjustments to each instance's actions, for changes that depend on parameter values."""
         self.uses = ActionReferenceIndex(base)
+        self.wrappers: dict[str, FunctionType] = {}
+        """The methods that `wrap` has generated, once the class is built."""
         self._step_bodies: list[ast.stmt] = []
 
     def wrap(
@@ -84,11 +86,11 @@ class SubclassBuilder:
         name, arguments, target = action.name, action_parameters(self.base, action), self._step_bodies
         if not is_helper:
             inner, target = call_inherited.statements(ACTION=name, ARGUMENTS=arguments), self.members
-        elif action.body is self.base._meta.lookup(name).body:
+        elif written_body(action.body) is self.base._meta.lookup(name).body:
             inner = _call_method.statements(ACTION=name, ARGUMENTS=arguments)
         else:
             # An earlier transformation has already replaced the step's body.
-            function = self.module.bind(f"step_{name}_", action.body)
+            function = self.module.bind(f"step_{name}_", written_body(action.body))
             inner = _call_function.statements(FUNCTION=function, ARGUMENTS=arguments)
         docstring: list[ast.stmt] = [ast.Expr(ast.Constant(doc))] if doc else []
         target += _wrapper.statements(
@@ -105,6 +107,7 @@ class SubclassBuilder:
         result: type[Model] = names[unique]
         result.__name__ = result.__qualname__ = name
         bodies = {key: body for key, body in vars(names["StepBodies_"]).items() if isinstance(body, FunctionType)}
+        self.wrappers = {key: body for key, body in vars(result).items() if isinstance(body, FunctionType)} | bodies
         result._action_rewrites = (*self.base._action_rewrites, *self.rewrites, _ActionBodyReplacer(bodies))
         return result
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 
 from quorate.data.errors import ParameterError, UsageError, did_you_mean, join_names
@@ -15,6 +16,10 @@ from quorate.language.transform.syntax import conjunction, is_same_code, load
 from quorate.language.types import MapType, NetworkType, NodeType, OptionType, Type, node_types
 
 ENDPOINTS = ("src", "dst")
+UP_NODES = "__quorate_up_nodes__"
+"""The attribute of a guarded method that lists the nodes which its guard requires to be up."""
+type AccessPath = tuple[str, ...]
+"""A name and the attributes that follow it, such as ("m", "dst")."""
 
 
 def failing_node_type(example: Model, budgets: Mapping[str, int], requested: tuple[str, ...]) -> NodeType:
@@ -108,13 +113,14 @@ class FaultGuards:
 
     def __init__(self, example: Model, node_type: NodeType, faults: Collection[str]) -> None:
         self.node_type, self.faults = node_type, faults
+        self.up_nodes: dict[str, set[AccessPath]] = defaultdict(set)
         self.has_network = any(isinstance(kind, NetworkType) for kind in example._meta.variables.values())
         self.party_count = sum(kind.is_party for kind in node_types(example._meta.types.values()))
 
     def for_action(self, action: Action, message: str | None = None) -> list[ast.stmt]:
         """Return the guard of an action. `message` overrides the parameter name of the received message."""
         names = action.arg_names[action.message is not None :]
-        nodes = [load(name) for name in names if action.arguments.get(name) == self.node_type]
+        nodes: list[AccessPath] = [(name,) for name in names if action.arguments.get(name) == self.node_type]
         if action.message is None:
             return self._non_receive_guard(action, nodes)
         message = message or action.arg_names[0]
@@ -131,14 +137,14 @@ class FaultGuards:
         )
         return [statement for branch in branches for statement in branch]
 
-    def _non_receive_guard(self, action: Action, node_args: list[ast.expr]) -> list[ast.stmt]:
+    def _non_receive_guard(self, action: Action, node_args: list[AccessPath]) -> list[ast.stmt]:
         # In a model without a network, a step of two nodes represents their communication.
         nodes = node_args[:1] if self.has_network else node_args[:2]
-        up = [] if is_party(actor_type(action)) else self._require_up(nodes)
+        up = [] if is_party(actor_type(action)) else self._require_up(action, nodes)
         return up + self._require_connected(nodes)
 
     def _receive_guard(
-        self, message: str, fields: Mapping[str, Type], action: Action, node_args: list[ast.expr]
+        self, message: str, fields: Mapping[str, Type], action: Action, node_args: list[AccessPath]
     ) -> list[ast.stmt]:
         for end in ENDPOINTS:
             if isinstance(kind := fields.get(end), OptionType):
@@ -148,27 +154,29 @@ class FaultGuards:
                 if is_same_code(present, absent):
                     return present
                 return templates.guard_by_presence.statements(END=load(message, end), PRESENT=present, ABSENT=absent)
-        sender, addressee = ([load(message, end)] if fields.get(end) == self.node_type else [] for end in ENDPOINTS)
+        sender, addressee = ([(message, end)] if fields.get(end) == self.node_type else [] for end in ENDPOINTS)
         receiver = addressee or node_args[:1]
         actor = _first_node_type([fields.get("dst"), *action.arguments.values()])
-        guard = [] if is_party(actor) else self._require_up(receiver)
+        guard = [] if is_party(actor) else self._require_up(action, receiver)
         guard += self._require_connected(sender + receiver)
         if "partition" in self.faults and len(sender + receiver) == 1 and self._involves_party(fields, node_args):
             for node in sender + addressee:
-                guard += templates.require_party_reachable.statements(NODE=node)
+                guard += templates.require_party_reachable.statements(NODE=load(*node))
         return guard
 
-    def _require_up(self, nodes: Sequence[ast.expr]) -> list[ast.stmt]:
+    def _require_up(self, action: Action, nodes: Sequence[AccessPath]) -> list[ast.stmt]:
         if "crash" not in self.faults or not nodes:
             return []
-        return templates.guard.statements(CONDITION=conjunction([templates.is_up.expression(NODE=n) for n in nodes]))
+        self.up_nodes[action.name].update(nodes)
+        tests = [templates.is_up.expression(NODE=load(*node)) for node in nodes]
+        return templates.guard.statements(CONDITION=conjunction(tests))
 
-    def _require_connected(self, nodes: Sequence[ast.expr]) -> list[ast.stmt]:
+    def _require_connected(self, nodes: Sequence[AccessPath]) -> list[ast.stmt]:
         if "partition" not in self.faults or len(nodes) < 2:
             return []
-        return templates.require_same_side.statements(SENDER=nodes[0], RECEIVER=nodes[1])
+        return templates.require_same_side.statements(SENDER=load(*nodes[0]), RECEIVER=load(*nodes[1]))
 
-    def _involves_party(self, fields: Mapping[str, Type], node_args: Sequence[ast.expr]) -> bool:
+    def _involves_party(self, fields: Mapping[str, Type], node_args: Sequence[AccessPath]) -> bool:
         """Return True if a message travels between a node that can fail and a singleton `Party`."""
         others = [kind for end in ENDPOINTS if (kind := fields.get(end)) is not None and kind != self.node_type]
         if others:

@@ -12,15 +12,16 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Collection, Iterator
-from functools import cached_property
+from types import FunctionType
 from typing import Any, NamedTuple
 
 from quorate.data.errors import Diagnostic, join_names
-from quorate.language.actions import Action
+from quorate.language.actions import Action, written_body
 from quorate.language.code_analysis.call_graph import CallGraph, function_tree, tree_nodes
+from quorate.language.faults.guards import UP_NODES, AccessPath
 from quorate.language.model import Model
-from quorate.language.source.locations import find_declaration, is_generated_path, node_span
-from quorate.language.source.writes import written_variable
+from quorate.language.source.locations import find_declaration, node_span
+from quorate.language.source.writes import root_name, writes_in, written_variable
 from quorate.language.timers import TICK, timer_variables
 
 
@@ -37,50 +38,62 @@ def hidden_step_errors(model: Model) -> Iterator[Diagnostic]:
 
 
 class _SyntaxUse(NamedTuple):
-    """A syntax node in a function, in which the expressions `up` stand for nodes that must be up."""
+    """A syntax node in a function, where the nodes `up` must be up, and the locals `derived` depend on `down`."""
 
-    path: str
+    function: FunctionType
     node: ast.AST
-    up: Collection[str]
+    up: Collection[AccessPath]
+    derived: Collection[str]
 
 
 class _StepSyntax:
-    """The source of an action, with its fault guards and its helpers."""
+    """The source of an action and of its helpers, and the nodes that its fault guards require to be up."""
 
     def __init__(self, model: Model, action: Action) -> None:
         self.action = action
         self.graph = CallGraph(type(model))
-
-    @cached_property
-    def up_nodes(self) -> list[str]:
-        """The expressions for the nodes that must be up."""
-        nodes = self.graph.nodes([self.action.body])
-        tested = (_tested_node(node) for function, node in nodes if _is_guard(function.__code__.co_filename))
-        texts = list(dict.fromkeys(ast.unparse(node) for node in tested if node is not None))
+        # An `@after_step` method cannot disable the step, and also runs for a node that is down.
+        body = written_body(action.body)
+        self.up_nodes = {node for function in self.graph.reachable([body]) for node in getattr(function, UP_NODES, ())}
         # The guard of a handler may branch on the message, but each branch tests only the receiver.
-        return texts if self.action.message is None else texts[:1]
+        self.up_count = len(self.up_nodes) if action.message is None else min(len(self.up_nodes), 1)
+        self.uses = [use for use in self._uses_in(body, self.up_nodes, (), ()) if not hasattr(use.function, UP_NODES)]
 
-    @cached_property
-    def uses(self) -> list[_SyntaxUse]:
-        return [use for use in self._uses_in(self.action.body, self.up_nodes, ()) if not _is_guard(use.path)]
-
-    def _uses_in(self, function: Any, up: Collection[str], callers: tuple[Any, ...]) -> Iterator[_SyntaxUse]:
+    def _uses_in(
+        self, function: Any, up: Collection[AccessPath], derived: Collection[str], callers: tuple[Any, ...]
+    ) -> Iterator[_SyntaxUse]:
         tree = function_tree(function)
         if tree is None or function in callers:
             return
         nodes = tree_nodes(tree)
-        up = {*up, *_aliases(nodes, up)}
+        up, derived = {*up, *_aliases(nodes, up)}, set(derived)
+        for node in sorted(nodes, key=lambda node: getattr(node, "lineno", 0)):
+            if (names := _assigned_locals(node)) and self.reads_down(node, function, derived):
+                derived |= names - {parameter.arg for parameter in tree.args.args[:1]}
         comprehensions = (node for node in nodes if hasattr(node, "generators"))
         shadowed = {node: _loop_variables(outer) for outer in comprehensions for node in ast.walk(outer)}
         for node in nodes:
             visible = up - shadowed.get(node, set())
-            yield _SyntaxUse(function.__code__.co_filename, node, visible)
+            yield _SyntaxUse(function, node, visible, derived)
             for callee, arguments in self.graph.bound_callees(node, function) if isinstance(node, ast.Call) else ():
-                passed = [text for name, value in arguments.items() for text in _renamed(visible, value, name)]
-                yield from self._uses_in(callee, passed, (*callers, function))
+                passed = [path for name, value in arguments.items() for path in _renamed(visible, value, name)]
+                parameters = [name for name, value in arguments.items() if self.reads_down(value, function, derived)]
+                yield from self._uses_in(callee, passed, parameters, (*callers, function))
+
+    def reads_down(self, node: ast.AST, function: FunctionType, derived: Collection[str]) -> bool:
+        """Return True if code computes a value from `down`. The entry of a map is not computed from its key."""
+        helpers = self.graph.callees(node, function) if isinstance(node, ast.Name | ast.Attribute) else []
+        if (
+            getattr(node, "attr", "") == "down"
+            or getattr(node, "id", "") in derived
+            or "down" in self.graph.names(helpers)
+        ):
+            return True
+        parts = [node.value] if isinstance(node, ast.Subscript) else ast.iter_child_nodes(node)
+        return any(self.reads_down(part, function, derived) for part in parts)
 
     def writes(self, timer: str) -> bool:
-        return any(written_variable(use.node) == timer for use in self.uses)
+        return any(written_variable(node) == timer for _, node in self.graph.nodes([self.action.body]))
 
     def reads(self, timer: str) -> list[tuple[_SyntaxUse, ast.AST]]:
         """Return the places that read the ticks left in a timer, each with the node around it."""
@@ -99,44 +112,69 @@ class _StepSyntax:
         return self.writes(timer) and all(_is_expiry(condition, timer) for condition in conditions)
 
 
-def _is_guard(path: str) -> bool:
-    return is_generated_path(path) and " with faults " in path
+def _access_path(node: ast.AST) -> AccessPath:
+    if isinstance(node, ast.Attribute):
+        return *_access_path(node.value), node.attr
+    return (node.id if isinstance(node, ast.Name) else "",)
 
 
-def _tested_node(node: ast.AST) -> ast.expr | None:
-    """Return the `n` of `n in self.down` or `n not in self.down`."""
-    match node:
-        case ast.Compare(left, [ast.In() | ast.NotIn()], [ast.Attribute(_, "down")]):
-            return left
-    return None
+def _renamed(paths: Collection[AccessPath], value: ast.expr, name: str) -> list[AccessPath]:
+    """Return the `paths` that start with a value, given its new `name`."""
+    prefix = _access_path(value)
+    return [(name, *path[len(prefix) :]) for path in paths if path[: len(prefix)] == prefix]
 
 
-def _renamed(texts: Collection[str], value: ast.expr, name: str) -> list[str]:
-    """Return the expressions such as `n` or `m.dst` among `texts` that start with a value, given its new `name`."""
-    source = ast.unparse(value)
-    return [name + text.removeprefix(source) for text in texts if source in (text, text.partition(".")[0])]
-
-
-def _aliases(nodes: Collection[ast.AST], texts: Collection[str]) -> Iterator[str]:
+def _aliases(nodes: Collection[ast.AST], paths: Collection[AccessPath]) -> Iterator[AccessPath]:
     for node in nodes:
         match node:
-            case ast.Assign([ast.Name(name)], value):
-                yield from _renamed(texts, value, name)
-            case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)):
-                for target, value in zip(targets, values, strict=False):
-                    yield from _renamed(texts, value, ast.unparse(target))
+            case ast.Assign([ast.Name() | ast.Tuple() as target], value):
+                for name, part in zip(getattr(target, "elts", [target]), getattr(value, "elts", [value]), strict=False):
+                    yield from _renamed(paths, part, name.id) if isinstance(name, ast.Name) else ()
 
 
-def _loop_variables(comprehension: Any) -> set[str]:
-    return {ast.unparse(loop.target) for loop in comprehension.generators}
+def _assigned_locals(node: ast.AST) -> set[str]:
+    """Return the names that an assignment binds, or whose collections a statement or a loop changes in place."""
+    places: list[Any] = (
+        [write.place for write in writes_in(node)]
+        if isinstance(node, ast.stmt) and not isinstance(node, ast.FunctionDef)
+        else []
+    )
+    if isinstance(node, ast.Assign | ast.AnnAssign | ast.AugAssign | ast.NamedExpr):
+        places += [name for name in ast.walk(node) if isinstance(name, ast.Name) and isinstance(name.ctx, ast.Store)]
+    return {name.id for name in map(root_name, places) if name is not None}
+
+
+def _loop_variables(comprehension: Any) -> set[AccessPath]:
+    return {_access_path(name) for loop in comprehension.generators for name in ast.walk(loop.target)}
+
+
+def _lookups(node: ast.AST) -> list[tuple[ast.expr, ast.expr]]:
+    """Return each value that code looks up in a collection, with that collection."""
+    match node:
+        case ast.Compare(value, [ast.In() | ast.NotIn()], [collection]) | ast.Subscript(collection, value, ast.Load()):
+            return [(value, collection)]
+        case ast.GeneratorExp(ast.Compare(left, [ast.Eq()], [right]), [ast.comprehension(_, collection)]):
+            return [(left, collection), (right, collection)]
+        case (
+            ast.Compare(left, [_], [right])
+            | ast.BinOp(left, ast.BitAnd(), right)
+            | ast.Call(ast.Attribute(left, "intersection" | "isdisjoint" | "issubset" | "issuperset"), [right])
+        ):
+            return [
+                (value, other) for side, other in ((left, right), (right, left)) for value in getattr(side, "elts", ())
+            ]
+    return []
 
 
 def _down_test_errors(step: _StepSyntax) -> Iterator[Diagnostic]:
     for use in step.uses:
-        if (tested := _tested_node(use.node)) is not None and ast.unparse(tested) in use.up:
-            message = f"a crash of this node disables {step.action.name}, so the test never finds it down"
-            hint = "if a Party takes the step, make it the first argument: @action(s=service, ...); or omit the test"
-            yield Diagnostic("Q619", message, node_span(tested, use.path), hint)
+        for tested, collection in _lookups(use.node):
+            if _access_path(tested) in use.up and step.reads_down(collection, use.function, use.derived):
+                message = f"a crash of this node disables {step.action.name}, so the test never finds it down"
+                hint = (
+                    "if a Party takes the step, make it the first argument: @action(s=service, ...); or omit the test"
+                )
+                yield Diagnostic("Q619", message, node_span(tested, use.function.__code__.co_filename), hint)
 
 
 # -- timers
@@ -163,7 +201,7 @@ def _timer_problem(model: Model, timer: str, steps: list[_StepSyntax]) -> tuple[
 def _blocked_handlers(steps: list[_StepSyntax], timer: str, *, nodes_known_up: int) -> list[_StepSyntax]:
     """Return the steps that may be needed to handle a timeout, and that a crash can disable."""
     involved = [step for step in steps if step.writes(timer) or step.reads(timer)]
-    blocked = [step for step in involved if len(step.up_nodes) > nodes_known_up]
+    blocked = [step for step in involved if step.up_count > nodes_known_up]
     others = [step for step in involved if step not in blocked]
     # A handler needs a message too.
     if any(step.action.message is None and step.always_handles(timer) for step in others):
@@ -180,10 +218,10 @@ def _is_timer(node: ast.AST, timer: str) -> bool:
     return isinstance(node, ast.Attribute) and node.attr == timer
 
 
-def _first_key(node: ast.AST) -> str | None:
+def _first_key(node: ast.AST) -> AccessPath | None:
     while isinstance(node, ast.Subscript) and isinstance(node.value, ast.Subscript):
         node = node.value
-    return ast.unparse(node.slice) if isinstance(node, ast.Subscript) else None
+    return _access_path(node.slice) if isinstance(node, ast.Subscript) else None
 
 
 def _tests_if_off(node: ast.AST) -> bool:

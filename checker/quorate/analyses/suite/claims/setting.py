@@ -34,7 +34,7 @@ def describe_setting(model: Model, limits: Iterable[ScopeLimit], actions: Iterab
             setting[f"faults {name}"] = " ".join(_network_faults(kind))
         elif can_crash and isinstance(kind, MapType):
             is_durable = evaluate_constant(model._declared[name].durable, model._meta.parameters_in_use)
-            setting[f"durable {name}"] = "yes" if is_durable else "no"
+            setting[f"durable {name}"] = "yes" if is_durable or name in model._surviving_records else "no"
     # The steps of a transaction have generated names, which any edit can change.
     written = (action for action in actions if action.label == action.name)
     # The faults of a network are recorded above, whether or not they are steps.
