@@ -76,10 +76,13 @@ def surviving_records(model: Any, variables: Iterable[str]) -> frozenset[str]:
     if not methods:
         return frozenset()
     recording = list(CallGraph(model, is_conservative=True).nodes(map(model._meta.lookup, methods)))
-    # A mention suffices, since a method may write through an alias, and a constant may survive too.
-    mentioned = {node.attr for _, node in recording if isinstance(node, ast.Attribute)} - timer_variables(model).keys()
-    declared = {name: model._meta.lookup(name) for name in mentioned.intersection(variables)}
-    records = {name for name, kind in declared.items() if not (kind._declares_durable or kind._may_be_durable)}
+    mentioned = {node.attr for _, node in recording if isinstance(node, ast.Attribute)}
+    records = set[str]()
+    for name in mentioned.intersection(variables) - timer_variables(model).keys():
+        declared = model._meta.lookup(name)
+        is_explicit = declared._declares_durable or declared._may_be_durable
+        if not is_explicit and any(_may_write(node, name, function) for function, node in recording):
+            records.add(name)
     read = set[str]()
     for name, action in model._declarations(ActionDeclaration).items() if records else ():
         # The code that faults and scenarios add is not the protocol's.
@@ -89,18 +92,20 @@ def surviving_records(model: Any, variables: Iterable[str]) -> frozenset[str]:
         own = [node for function, node in nodes if function.__name__ not in methods]
         records -= set(map(written_variable, own))
         read |= {node.attr for node in own if isinstance(node, ast.Attribute)}
-    for name in sorted(records & read):
-        if any(_may_write(node, name, function) for function, node in recording):
-            message = f"only @after_step writes {name}, but an action reads it, so a crash may or may not erase it"
-            raise error_at(model, "Q620", message, name, "write durable=True to keep it, or durable=False to reset it")
-    return frozenset(records - read)
+    if name := min(records & read, default=""):
+        message = f"an action reads {name}, which @after_step may write, so a crash needs its durable="
+        raise error_at(model, "Q620", message, name, "write durable=True to keep it, or durable=False to reset it")
+    return frozenset(records)
 
 
 def _may_write(node: ast.AST, variable: str, function: FunctionType) -> bool:
-    """Return True if a node writes a variable, or writes through a local, which may be its alias."""
+    """Return True if a node writes a variable, or may do so through an alias or a function such as `heappush`."""
+    match node:
+        case ast.Expr(ast.Call(ast.Name(), arguments)):
+            return any(getattr(part, "attr", "") == variable for value in arguments for part in ast.walk(value))
     write = own_write(node)
-    root = write and root_name(write.place)
-    return written_variable(node) == variable or (root is not None and root.id != function.__code__.co_varnames[0])
+    root = None if write is None else root_name(write.place)
+    return written_variable(node) == variable or (root is not None and root.id not in function.__code__.co_varnames[:1])
 
 
 def history_variables(model: Any) -> dict[str, tuple[str, ...]]:

@@ -251,11 +251,21 @@ def with_direct_call(model):
     return Caller
 
 
+def with_alias(model):
+    class Aliasing(model):
+        def record(self, i):
+            records = self.has_led
+            records[i] = records[i] or self.leads[i]
+
+    return Aliasing
+
+
 @pytest.mark.parametrize(
     ("model", "survives"),
     [
         (leaders(), True),
         (with_direct_call(leaders()), True),
+        (with_alias(leaders()), True),
         (leaders(durable=False), False),
         (with_writer(leaders()), False),
         (with_reader(leaders(durable=True)), True),

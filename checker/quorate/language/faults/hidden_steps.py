@@ -40,7 +40,7 @@ def hidden_step_errors(model: Model) -> Iterator[Diagnostic]:
 class _SyntaxUse(NamedTuple):
     """A syntax node in a function, where the nodes `up` must be up, and the locals `derived` depend on `down`."""
 
-    function: FunctionType
+    function: Any
     node: ast.AST
     up: Collection[AccessPath]
     derived: Collection[str]
