@@ -45,8 +45,9 @@ class Bridge(Model):
     def one_at_a_time(self):
         return len(self.crossing) <= 1
 """
-# The missing lemma is that a counter is a multiple of 3, which no atom expresses.
-STRIDES = """\
+LEMMAS = """\
+from itertools import combinations
+
 from quorate import *
 
 
@@ -58,6 +59,16 @@ def is_zero(m):
 @invariant
 def is_aligned(m):
     return all(m.position[w] % 3 == 0 for w in m.Walker)
+
+
+@invariant
+def is_sorted(m):
+    return all(earlier.number < later.number for earlier, later in combinations(m.network.of(m.Quote), 2))
+"""
+# The missing lemma is that a counter is a multiple of 3, which no atom expresses.
+STRIDES = """\
+from quorate import *
+from lemmas import is_aligned, is_zero
 
 
 class Strides(Model):
@@ -137,19 +148,12 @@ class Begin(Model):
         return self.is_started or not self.done
 """
 TICKER = """\
-from itertools import combinations
-
 from quorate import *
 
 
 @invariant
 def is_newer(m):
     return m.shown <= m.sent and all(m.shown < quote.number <= m.sent for quote in m.network.of(m.Quote))
-
-
-@invariant
-def is_sorted(m):
-    return all(earlier.number < later.number for earlier, later in combinations(m.network.of(m.Quote), 2))
 
 
 class Ticker(Model):
@@ -182,6 +186,7 @@ def prove(quorate, tmp_path, monkeypatch):
     """A function that proves a model's source, and returns the exit code and the report on one line."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    Path("lemmas.py").write_text(LEMMAS)
 
     def run(source, *options):
         Path("model.py").write_text(source)
@@ -238,7 +243,7 @@ def test_a_failed_proof_shows_the_difference_and_saves_the_lemmas_that_help(prov
     assert [name for name in first if first[name] != nearest[name]] == ["position"]
     assert all(position % 3 == 0 for _, position in nearest["position"]["#map"])
 
-    assert prove(STRIDES, "--with", "model.py:is_aligned")[0] == 0
+    assert prove(STRIDES, "--with", "lemmas.py:is_aligned")[0] == 0
 
 
 def test_a_lemma_about_the_order_in_a_queue_gets_a_skeleton_that_proves_it(prove):
@@ -246,7 +251,7 @@ def test_a_lemma_about_the_order_in_a_queue_gets_a_skeleton_that_proves_it(prove
     assert code == 20
     assert "What always holds for the order of the messages in m.network" in text
     assert "for earlier, later in combinations(m.network.of(m.Quote), 2)" in text
-    assert prove(TICKER, "--with", "model.py:is_sorted")[0] == 0
+    assert prove(TICKER, "--with", "lemmas.py:is_sorted")[0] == 0
 
 
 def test_a_false_lemma_fails_without_repeating_the_inference(prove, monkeypatch):

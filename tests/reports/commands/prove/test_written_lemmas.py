@@ -7,7 +7,7 @@ import pytest
 
 from quorate.data.errors import Exit
 
-ONCE = """\
+LEMMAS = """\
 from quorate import *
 
 
@@ -19,6 +19,9 @@ def weak(m):
 @invariant
 def wrong(m):
     return not m.done
+"""
+ONCE = """\
+from quorate import *
 
 
 class Once(Model):
@@ -42,12 +45,13 @@ def prove_once(quorate, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     Path("once.py").write_text(ONCE)
+    Path("lemmas.py").write_text(LEMMAS)
     return lambda *options: quorate("prove", "once.py", "--workers", 1, *options)
 
 
 @pytest.mark.slow
 def test_the_counterexample_precedes_inference_and_stays_out_of_the_report(prove_once):
-    outcome = prove_once("--with", "once.py:weak", "--format", "json")
+    outcome = prove_once("--with", "lemmas.py:weak", "--format", "json")
     assert outcome.code == 0
     assert json.loads(outcome.out)
     assert outcome.err.index("charges = 2") < outcome.err.index("inferring lemmas")
@@ -66,7 +70,7 @@ def test_no_infer_ignores_the_lemmas_of_an_earlier_run(prove_once):
 
 @pytest.mark.slow
 def test_no_infer_tests_the_written_lemmas(prove_once):
-    outcome = prove_once("--no-infer", "--with", "once.py:wrong")
+    outcome = prove_once("--no-infer", "--with", "lemmas.py:wrong")
     assert outcome.code == 20
     assert "the lemma wrong is false after charge" in outcome.err
 
