@@ -111,6 +111,27 @@ def test_a_fair_scheduler_of_chance_follows_the_rule(model, verdict):
     assert answer.least.exact == (0 if verdict is Violated else 1)
 
 
+class RefusesLater(Refuses):
+    """The handler is enabled where the loop starts, so the loop must go out of its way to refuse the message."""
+
+    def tick(self, s):
+        if self.Retry(dst=s) in self.net:
+            self.busy[s] = not self.busy[s]
+        self.net.send(self.Retry(dst=s))
+
+    @action(s=Refuses.Server)
+    def rest(self, s):
+        self.busy[s] = False
+
+
+@pytest.mark.parametrize("is_reduced", [False, True])
+def test_a_loop_visits_a_state_that_refuses_each_message(is_reduced, monkeypatch):
+    monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
+    monkeypatch.setattr(reduction, "MIN_PERMUTATIONS", 2)
+    trace = check(RefusesLater, strategy="exact", symmetry=is_reduced).trace
+    assert any(any(step.state["busy"].values()) for step in trace.steps[trace.loop :])
+
+
 class Alternates(Model):
     """The handler refuses each message half of the time, but never both."""
 

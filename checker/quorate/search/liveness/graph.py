@@ -442,7 +442,8 @@ def path_to_fairness_goal(
     path = GraphBfs(graph, inside, wanted, fairness, pending).edges_to_goal(roots)
     excusable = [group for group in pending if fairness.presence[group] != group]
     if path is None and excusable:
-        return GraphBfs(graph, inside, graph.excusing_states(fairness, min(excusable))).edges_to_goal(roots)
+        excusing = graph.excusing_states(fairness, min(excusable))
+        return GraphBfs(graph, inside, excusing, fairness).edges_to_goal(roots)
     return path
 
 
