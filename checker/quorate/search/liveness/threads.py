@@ -127,7 +127,7 @@ class ThreadGraph(TransitionGraph):
         labels = np.empty((len(orbit), edges), np.uint16)
         for copy, (row, group) in enumerate(zip(targets, orbit, strict=True)):
             kinds = (table.enabling == group, table.groups == group, table.enabling == table.presence[group])
-            labels[copy] = np.select(kinds, (1, 2, 3))[components.labels]
+            labels[copy] = np.select(kinds, (1, 2, 3)).astype(np.uint16)[components.labels]
             row[components.inner] = renamed[components.inner_permutations, copy] * states + components.inner_targets
         self.targets, self.labels = targets.ravel(), labels.ravel()
         begins = np.arange(len(orbit))[:, None] * edges + components.offsets[:-1]
