@@ -72,6 +72,14 @@ def load(*parts):
     return find_model("m.py")()
 
 
+def outcomes(model):
+    """Return the values of x after one step, which must not fail."""
+    [start] = model.initial_states()
+    steps = list(model._interpreter.transitions(start))
+    assert [step.fault for step in steps if step.fault] == []
+    return {step.state["x"] for step in steps}
+
+
 @pytest.mark.parametrize("holder", HOLDERS)
 def test_a_step_cannot_change_a_list_in_a_constant(holder):
     body = f"seen = {HOLDERS[holder]}\nseen.append(1)\nself.x = 2 if len(seen) == 50 else 1"
@@ -192,13 +200,18 @@ Pair = collections.namedtuple("Pair", "low high")"""
         "Stack(group)",
         "int.from_bytes(group)",
         "[].__iadd__(group)",
+        "set.__iter__(group)",
+        "set.__repr__(group)",
+        "sum({(item,) for item in group}, start=())",
+        "Quorum(group)",
     ],
 )
-def test_any_other_reader_of_a_set_is_refused(group, use):
-    """Each saw one order, so a check could hold although another order violates it."""
-    result = check(load(f"{group}seen = {use}\nself.x = 1", CLASSES))
-    assert result.exit_code == Exit.MODEL_FAULT
-    assert "may depend on the order of a set" in str(result)
+def test_any_other_reader_of_a_set_gets_every_order(group, use):
+    """Each of the two orders must lead to a state of its own."""
+    text = "str(list(seen) if isinstance(seen, collections.abc.Iterator) else seen)"
+    is_descending = '0 <= text.find("True") < text.find("False") or text in ("True", "256", "{1: 0, 0: 1}")'
+    model = load(f"{group}seen = {use}\ntext = {text}\nself.x = 2 if {is_descending} else 1", CLASSES)
+    assert outcomes(model) == {1, 2}
 
 
 @pytest.mark.parametrize(

@@ -230,7 +230,12 @@ def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
 
     Unlike `CallGraph`, this parses nothing, and also follows the functions in the user's classes and containers.
     """
-    functions: list[FunctionType] = []
+    functions = filter(_may_run_in_step, named_objects(model, roots))
+    return sorted(functions, key=lambda function: (function.__code__.co_filename, function.__code__.co_firstlineno))
+
+
+def named_objects(model: Any, roots: Iterable[Any]) -> list[Any]:
+    """Return the `named_functions`, and all objects that they name."""
     seen: dict[int, Any] = {}
     names: set[str] = set()
     # The attributes of the objects found so far, until some function uses their name.
@@ -251,16 +256,20 @@ def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
                 is_used = name in names or (name.startswith("__") and not isinstance(value, ModuleType))
                 (pending if is_used else unused[name]).append(item)
             pending += member_functions(value)
-        # A class keeps its annotations in a function, which no step runs.
-        elif not is_library_function(value) and value.__name__ != "__annotate__":
-            functions.append(value)
+        elif _may_run_in_step(value):
             used = referenced_names(value.__code__)
             pending += [*closure_values(value).values(), *(value.__defaults__ or ())]
+            pending += (value.__kwdefaults__ or {}).values()
             pending += [value.__globals__[name] for name in used if name in value.__globals__]
             for name in used - names:
                 pending += [*unused.pop(name, ()), *data_members(model, name)]
             names |= used
-    return sorted(functions, key=lambda function: (function.__code__.co_filename, function.__code__.co_firstlineno))
+    return list(seen.values())
+
+
+def _may_run_in_step(value: Any) -> bool:
+    # A class keeps its annotations in a function, which no step runs.
+    return isinstance(value, FunctionType) and not is_library_function(value) and value.__name__ != "__annotate__"
 
 
 def is_library_function(function: FunctionType) -> bool:

@@ -13,6 +13,8 @@ from string.templatelib import Interpolation, Template
 from types import FunctionType
 from typing import Any, TypeAliasType
 
+from quorate.language.types.unordered import members
+
 MAPPING_MODULES = ("builtins", "collections")
 """The modules of the standard mappings that do not derive from `dict`, such as `frozendict` and `ChainMap`."""
 INTERNAL_ATTRIBUTES = ("__", "_quorate")
@@ -34,7 +36,7 @@ def contained_values(value: Any) -> list[Any] | None:
     """Return the objects that a container holds, or None if the value is not a container."""
     match value:
         case list() | tuple() | set() | frozenset() | deque() | UserList() | Template():
-            return list(value)
+            return list(members(value))
         case functools.partial():
             return [value.func, *value.args, *value.keywords.values(), *function_attributes(value).values()]
         case FunctionType():

@@ -11,6 +11,7 @@ from typing import Any
 
 from quorate.language.objects.cells import immutable_fields
 from quorate.language.objects.containers import PlainBag, PlainDict, PlainFrozenSet, PlainList, PlainSet, PlainTuple
+from quorate.language.objects.python_sets import AnyOrderFrozenSet, AnyOrderSet
 from quorate.language.types import (
     UNSET,
     BagType,
@@ -193,9 +194,9 @@ class _SetBuilder(_CompoundBuilder):
         return self._cls(self._elements, map(self._elements.build, value._items) if is_converted else value._items)
 
     def _adopted(self, item: Any, *, is_unshared: bool) -> Any:
-        if type(item) is frozenset:
+        if type(item) in (frozenset, AnyOrderFrozenSet):
             return PlainFrozenSet.of(self._elements, item)
-        return PlainSet.of(self._elements, item) if type(item) is set and is_unshared else item
+        return PlainSet.of(self._elements, item) if type(item) in (set, AnyOrderSet) and is_unshared else item
 
 
 class _BagBuilder(_CompoundBuilder):

@@ -14,6 +14,7 @@ from typing import Any
 from quorate.language.code_analysis.call_graph import model_functions
 from quorate.language.code_analysis.containers import contained_values
 from quorate.language.objects.cells import Cell
+from quorate.language.objects.constant_sets import copy_constants, copy_of
 from quorate.language.objects.sharing import walk_objects
 from quorate.language.python_types import class_records
 from quorate.language.source.locations import is_library_module
@@ -28,7 +29,9 @@ class Constants:
     def __init__(self, model: Any) -> None:
         self._saved: list[tuple[Any, Any]] = []
         seen: dict[int, Any] = {}
-        pending = list(_named_objects(model))
+        named = list(_named_objects(model))
+        copy_constants(named)
+        pending = [*named, *map(copy_of, named)]
         while pending:
             item = pending.pop()
             if id(item) in seen:

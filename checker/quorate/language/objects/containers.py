@@ -1,20 +1,20 @@
 """The lists, sets and dicts that stand for the collections of the state.
 
 They are thin subclasses, which add only what the language documents: a `Seq` also passes for a tuple, and any value
-can be an element of a set. Identity and changes in place are Python's own. A `Set` lists its elements in ascending
-order, from which `runtime/set_order.py` picks.
+can be an element of a set. Identity and changes in place are Python's own.
 """
 
 from __future__ import annotations
 
-import bisect
 import copy
 import functools
 import operator
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from typing import Any, Protocol, Self
 
+from quorate.language.objects.python_sets import AnyOrderSet, with_set_methods
 from quorate.language.types import ModelFault, Type, to_hashable, untyped_sort_key
+from quorate.language.types.unordered import Unordered, members
 
 
 class ElementBuilder(Protocol):
@@ -80,37 +80,44 @@ def _member(elements: ElementBuilder, item: Any) -> Any:
     return value if elements.kind.is_mutable else elements.build(value)
 
 
-def _in_order(elements: ElementBuilder, members: Iterable[Any]) -> list[Any]:
+def _in_order(elements: ElementBuilder, items: Iterable[Any]) -> list[Any]:
     """Return the items of a set or a bag in the order of their type."""
     kind = elements.kind
-    members = list(members)
+    items = list(members(items))
     try:
-        values = sorted(map(kind.check, members), key=kind.sort_key)
+        values = sorted(map(kind.check, items), key=kind.sort_key)
     except ModelFault:
         # A set operation may produce elements outside the type.
-        return sorted(members, key=untyped_sort_key)
+        return sorted(items, key=untyped_sort_key)
     return list(map(elements.build, values)) if elements.has_objects else values
 
 
-class PlainSet(set[Any]):
+@with_set_methods
+class PlainSet(AnyOrderSet):
     """A `Set`."""
 
     __slots__ = ("_elements",)
-    python_type: type = set
 
-    def __init__(self, elements: ElementBuilder, members: Iterable[Any]) -> None:
-        super().__init__(members)
+    def __init__(self, elements: ElementBuilder, items: Iterable[Any]) -> None:
+        super().__init__(items)
         self._elements = elements
 
     @classmethod
     def of(cls, elements: ElementBuilder, items: Iterable[Any]) -> Self:
-        return cls(elements, (_member(elements, item) for item in items) if elements.has_objects else items)
+        return cls(elements, (_member(elements, item) for item in members(items)) if elements.has_objects else items)
 
     def __hash__(self) -> int:  # type: ignore[override]
         return hash(frozenset(self))
 
-    def __iter__(self) -> Iterator[Any]:
-        return checking_size(self, _in_order(self._elements, super().__iter__()))
+    def _ascending(self) -> list[Any]:
+        return _in_order(self._elements, self)
+
+    def _operand(self, items: Any) -> Any:
+        # The items may be unhashable.
+        return super()._operand(PlainSet.of(self._elements, items) if self._elements.has_objects else items)
+
+    def _result(self, items: Any) -> Self:
+        return type(self)(self._elements, items)
 
     def __contains__(self, item: Any) -> bool:
         return super().__contains__(_member(self._elements, item))
@@ -126,16 +133,6 @@ class PlainSet(set[Any]):
             raise KeyError(f"{item!r} is not in the set")
         self.discard(item)
 
-    def pop(self) -> Any:
-        if not self:
-            raise ModelFault("empty", "pop from an empty set")
-        first = next(iter(self))
-        self.discard(first)
-        return first
-
-    def copy(self) -> PlainSet:
-        return PlainSet(self._elements, self)
-
     def __copy__(self) -> Self:
         return type(self)(self._elements, self)
 
@@ -144,29 +141,6 @@ class PlainSet(set[Any]):
 
     def __repr__(self) -> str:
         return f"{{{', '.join(map(repr, self))}}}"
-
-
-def _set_method(name: str) -> Callable[..., Any]:
-    """Wrap a method of `set` so that it accepts unhashable elements, and returns a `PlainSet` for a new set."""
-    method = getattr(set, name)
-    is_operator = name.startswith("__")
-
-    def call(self: PlainSet, *others: Any) -> Any:
-        if self._elements.has_objects and (not is_operator or isinstance(others[0], set | frozenset)):
-            others = tuple(PlainSet.of(self._elements, other) for other in others)
-        result = method(self, *others)
-        return type(self)(self._elements, result) if type(result) is set else result
-
-    return call
-
-
-_SET_OPERATORS = ("or", "and", "sub", "xor")
-for _name in (
-    *(f"__{prefix}{name}__" for name in _SET_OPERATORS for prefix in ("", "r", "i")),
-    *("union", "intersection", "difference", "symmetric_difference", "issubset", "issuperset", "isdisjoint"),
-    *("update", "intersection_update", "difference_update", "symmetric_difference_update"),
-):
-    setattr(PlainSet, _name, _set_method(_name))
 
 
 class PlainFrozenSet(PlainSet):
@@ -180,16 +154,7 @@ class PlainFrozenSet(PlainSet):
     __ixor__ = PlainSet.__xor__  # type: ignore[assignment]
 
 
-def checking_size(original: Any, items: Iterable[Any]) -> Iterator[Any]:
-    """Iterate over the ordered `items` of a set, and fail as Python does if the set changes its size meanwhile."""
-    size = len(original)
-    for item in items:
-        yield item
-        if len(original) != size:
-            raise RuntimeError("Set changed size during iteration")
-
-
-class PlainBag(list[Any]):
+class PlainBag(Unordered, list[Any]):
     """A `Bag`, as a sorted list. Python has no such class, and a loop over this one sees the elements at its start."""
 
     __slots__ = ("_elements",)
@@ -200,10 +165,16 @@ class PlainBag(list[Any]):
         self._elements = elements
 
     def __hash__(self) -> int:  # type: ignore[override]
-        return hash(tuple(super().__iter__()))
+        return hash(tuple(self.copy()))
 
-    def __iter__(self) -> Iterator[Any]:
-        return iter(_in_order(self._elements, super().__iter__()))
+    def _ascending(self) -> list[Any]:
+        return _in_order(self._elements, self.copy())
+
+    def __getitem__(self, index: Any) -> Any:
+        return list(self)[index]
+
+    def __repr__(self) -> str:
+        return repr(list(self))
 
     def __contains__(self, item: Any) -> bool:
         return self.count(item) > 0
@@ -213,7 +184,8 @@ class PlainBag(list[Any]):
 
     def add(self, item: Any) -> None:
         kind = self._elements.kind
-        bisect.insort(self, _member(self._elements, item), key=lambda member: kind.sort_key(kind.check(member)))
+        self.append(_member(self._elements, item))
+        self.sort(key=lambda member: kind.sort_key(kind.check(member)))
 
     def discard(self, item: Any) -> None:
         if item in self:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from quorate.language.objects.builders import builder_for
+from quorate.language.objects.constant_sets import with_picking_sets
 from quorate.language.types import RecordType, Type, UnionType, check_field_names
 from quorate.language.types.records import RecordProxyMeta, name_positional_fields
 
@@ -30,7 +31,7 @@ class _ObjectClass(RecordProxyMeta, type):
     def __call__(cls, /, *values: Any, **fields: Any) -> Any:
         kind: Any = cls._kind
         if kind.python_class is not None:
-            return kind.python_class(*values, **fields)
+            return with_picking_sets(kind.python_class(*values, **fields))
         fields = name_positional_fields(kind.name, kind.fields, values, fields)
         check_field_names(kind.name, kind.fields, fields)
         if kind.is_plain_tuple:

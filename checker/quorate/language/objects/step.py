@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import copy
 import functools
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
 from quorate.language.actions import Action
@@ -137,7 +137,7 @@ class _PlainNetwork(ComparableNetwork):
     def _value(self, message: Any) -> Any:
         return self._kind.union.check(message) if message in self._kind.union else None
 
-    def _objects(self, messages: Iterator[Any]) -> Iterator[Any]:
+    def _objects(self, messages: Iterable[Any]) -> Iterator[Any]:
         return map(builder_for(self._kind.union).build, messages)
 
     def send(self, message: Any) -> None:
@@ -159,8 +159,8 @@ class _PlainNetwork(ComparableNetwork):
     def of(self, kind: Any) -> Iterator[Any]:
         return self._objects(self._read().of(kind))
 
-    def __iter__(self) -> Iterator[Any]:
-        return self._objects(iter(self._read()))
+    def _ascending(self) -> list[Any]:
+        return list(self._objects(self._read()._ascending()))
 
     def __contains__(self, message: object) -> bool:
         return self._value(message) in self._read()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import copy
 from collections import deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from quorate.data.errors import DeclarationError
@@ -74,10 +74,10 @@ def _foreign_error(placeholder: Expression | Declaration, noun: str, model: Any)
     return DeclarationError("Q310", message, f"write self.{placeholder.name}")
 
 
-def read_constant(value: Any) -> Any:
+def read_constant(value: Any, finish: Callable[[Any], Any] = lambda resolved: resolved) -> Any:
     """Return a constant as the running model sees it. A declaration that calls the same code gets the placeholders."""
     model = calling_model() if placeholders_in(value) else None
-    return value if model is None else _resolve(value, model)
+    return value if model is None else finish(_resolve(value, model))
 
 
 def _resolve(value: Any, model: Any) -> Any:

@@ -12,9 +12,11 @@ import inspect
 from types import FunctionType
 from typing import Any
 
-from quorate.language.code_analysis.call_graph import definition_tree, named_functions
+from quorate.language.code_analysis.call_graph import definition_tree, named_functions, named_objects
+from quorate.language.objects.constant_sets import copy_constants
 from quorate.language.python_types import data_members
 from quorate.language.runtime.instrumentation import RUNTIME_CHECKS, instrument_function
+from quorate.language.runtime.set_sources import SetSources
 from quorate.language.source.bytecode import call_hook
 from quorate.language.source.scopes import is_local, nonlocal_value
 
@@ -43,13 +45,14 @@ def add_runtime_checks(function: FunctionType, model: Any, *, is_predicate: bool
     """Instrument a function of a model class. The result of a predicate is tested for truth."""
 
     def checks(function: FunctionType, model: Any) -> list[ast.NodeTransformer]:
-        return [_PickSources(function, model), _RuntimeChecks(is_predicate=is_predicate)]
+        return [_PickSources(function, model), _RuntimeChecks(is_predicate=is_predicate), SetSources(function)]
 
     instrument_function(function, model, checks)
 
 
 def prepare_picks(root: Any, model: Any) -> None:
     """Instrument a function and its helpers. A search has done so, but not a script."""
+    copy_constants(named_objects(model, [root]))
     for function in named_functions(model, [root]):
         if function.__code__ not in RUNTIME_CHECKS:
             add_runtime_checks(function, model, is_predicate=False)
@@ -240,14 +243,6 @@ class _RuntimeChecks(ast.NodeTransformer):
         node.body.insert(0, _assign(counter, call_hook("count_iteration", node.test, ast.Name(counter, ast.Load()))))
         return [_assign(counter, ast.copy_location(ast.Constant(0), node.test)), node]
 
-    def visit_Assign(self, node: ast.Assign) -> ast.AST | list[ast.AST]:
-        if len(node.targets) == 1 or not any(map(_iterates_over_value, node.targets)):
-            return self.generic_visit(node)
-        # In `pair = a, b = group`, only one of the targets iterates.
-        statements = [_assign("__assigned__", node.value)]
-        statements += [ast.Assign([target], _name("__assigned__", node.value)) for target in node.targets]
-        return [self.generic_visit(ast.copy_location(statement, node)) for statement in statements]
-
     def visit_AugAssign(self, node: ast.AugAssign) -> ast.AST | list[ast.stmt]:
         is_literal = isinstance(node.value, ast.Constant)
         self.generic_visit(node)
@@ -263,12 +258,6 @@ class _RuntimeChecks(ast.NodeTransformer):
         result = call_hook(COMPARISON_HOOKS[type(operator)], node, node.left, node.comparators[0])
         is_negated = isinstance(operator, NEGATED_COMPARISONS)
         return ast.copy_location(ast.UnaryOp(ast.Not(), result), node) if is_negated else result
-
-    def visit_BinOp(self, node: ast.BinOp) -> ast.AST:
-        self.generic_visit(node)
-        has_literal = isinstance(node.left, ast.Constant) or isinstance(node.right, ast.Constant)
-        is_sum = isinstance(node.op, ast.Add) and not has_literal
-        return call_hook("add", node, node.left, node.right) if is_sum else node
 
     def visit_Call(self, node: ast.Call) -> ast.AST:
         self.generic_visit(node)
@@ -287,9 +276,9 @@ class _RuntimeChecks(ast.NodeTransformer):
         super().generic_visit(node)
         match node:
             case ast.For():
-                node.iter = _loop_source(node)
+                node.iter = call_hook("iterable", node.iter, node.iter)
             case ast.comprehension():
-                node.iter = _loop_source(node)
+                node.iter = call_hook("iterable", node.iter, node.iter)
                 node.ifs = list(map(self._condition, node.ifs))
             case ast.Match(subject, cases) if values := _value_patterns(cases):
                 node.subject = call_hook("subject", subject, subject, *values)
@@ -297,20 +286,11 @@ class _RuntimeChecks(ast.NodeTransformer):
                 node.guard = self._condition(guard)
             case ast.Starred(ctx=ast.Load()) | ast.YieldFrom():
                 node.value = call_hook("iterable", node.value, node.value)
-            case ast.Assign([ast.Tuple() | ast.List() as targets], value):
-                node.value = call_hook("unpacked", value, value, _shape(targets))
-            case ast.Assign([ast.Subscript(_, ast.Slice())], value):
-                node.value = call_hook("iterated", value, value)
-            case ast.FormattedValue() | ast.AugAssign(op=ast.Mod()):
-                node.value = call_hook("reject_sets", node.value, node.value)
-            case ast.BinOp(_, ast.Mod(), right):
-                node.right = call_hook("reject_sets", right, right)
             case ast.AugAssign(ast.Name(name)):
                 target = ast.copy_location(ast.Name(name, ast.Load()), node.target)
                 node.value = call_hook("augment", node, target, node.value, ast.Constant(name))
-            case ast.AugAssign(_, operator):
-                hook = "iterated" if isinstance(operator, ast.Add) else "before_change"
-                node.value = call_hook(hook, node, node.value)
+            case ast.AugAssign():
+                node.value = call_hook("before_change", node, node.value)
             case ast.Attribute(ctx=ast.Store() | ast.Del()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
                 node.value = call_hook("before_write", node.value, node.value)
             case ast.Assert():
@@ -329,10 +309,6 @@ class _RuntimeChecks(ast.NodeTransformer):
         # A parameter such as `key=None` may hold a function, and is tested to see whether it was passed.
         is_optional = isinstance(node, ast.Name) and node.id in self.optional
         return node if is_optional else call_hook(hook, node, node)
-
-
-def _iterates_over_value(target: ast.expr) -> bool:
-    return isinstance(target, ast.Tuple | ast.List) or isinstance(getattr(target, "slice", None), ast.Slice)
 
 
 def _through_local(node: ast.AugAssign) -> list[ast.stmt]:
@@ -356,8 +332,9 @@ def _through_local(node: ast.AugAssign) -> list[ast.stmt]:
 
 
 def _error_message(message: ast.expr) -> ast.expr:
+    """Let the message of a failed `assert`, which no model can catch, show a set in any one order."""
     # `super()` does not work inside a lambda.
-    return message if "super" in _names(message) else call_hook("error_message", message, _function(message))
+    return message if "super" in _names(message) else call_hook("without_picks", message, _function(message))
 
 
 def _optional_parameters(parameters: ast.arguments) -> set[str]:
@@ -386,25 +363,6 @@ def _value_patterns(cases: list[ast.match_case]) -> list[ast.expr]:
     if not is_flat or not all(isinstance(part, ast.MatchValue | ast.MatchAs | ast.MatchSingleton) for part in patterns):
         return []
     return [copy.deepcopy(part.value) for part in patterns if isinstance(part, ast.MatchValue)]
-
-
-def _loop_source(loop: ast.For | ast.comprehension) -> ast.expr:
-    source = call_hook("iterable", loop.iter, loop.iter)
-    if isinstance(loop.target, ast.Tuple | ast.List):
-        return call_hook("rows", loop.iter, source, _shape(loop.target))
-    return source
-
-
-def _shape(target: ast.Tuple | ast.List) -> ast.expr:
-    """Return the literal of the `Shape` of a target list. A position after `*rest` counts from the end."""
-    nested: list[ast.expr] = []
-    offset = 0
-    for position, part in enumerate(target.elts):
-        if isinstance(part, ast.Starred):
-            offset = len(target.elts)
-        elif isinstance(part, ast.Tuple | ast.List):
-            nested.append(ast.Tuple([ast.Constant(position - offset), _shape(part)], ast.Load()))
-    return ast.Tuple(nested, ast.Load())
 
 
 def _assign(name: str, value: ast.expr) -> ast.stmt:

@@ -1,0 +1,126 @@
+"""The copies of a model's constants in which each set picks its order. A step reads them in place of the originals.
+
+The originals stay as they are, because the compiler, the fingerprints and the user's other code read them. The garbage
+collector finds the sets in a constant and `deepcopy` rebuilds it, so no list names the objects that can hold a set.
+"""
+
+from __future__ import annotations
+
+import copy
+import enum
+import gc
+from collections.abc import Iterable
+from types import BuiltinMethodType, FunctionType, MappingProxyType, MethodWrapperType, ModuleType
+from typing import Any, NamedTuple
+
+from quorate.language.objects.python_sets import as_picking, is_python_set
+from quorate.language.types import ModelFault
+from quorate.language.types.unordered import ACTIVE_RUN
+
+NAMESPACES = (type, ModuleType, FunctionType, enum.Enum)
+"""The objects that are never copied. Code names their attributes, which are constants of their own."""
+
+
+class _Copy(NamedTuple):
+    """The `copied` form of an `original`, which then had these `parts`. It is None if the object cannot be copied."""
+
+    original: Any
+    parts: list[Any]
+    copied: Any
+
+
+_COPIES: dict[int, _Copy] = {}
+"""The copy of each constant that is or holds a set, by the `id` of the original."""
+
+
+def copy_constants(constants: list[Any]) -> None:
+    """Copy those constants that hold a set. Keep the earlier copies, unless a script has since changed an original."""
+    # Code can read the attributes of an enum's members without naming either.
+    enums = (item for item in constants if isinstance(item, enum.EnumType))
+    objects = _reachable([*constants, *(vars(member) for kind in enums for member in kind)])
+    known = [_COPIES[id(item)] for item in objects if id(item) in _COPIES]
+    if any(list(map(id, entry.parts)) != list(map(id, _parts(entry.original))) for entry in known):
+        for entry in known:
+            del _COPIES[id(entry.original)]
+    _COPIES.update(_new_copies(objects))
+
+
+def copy_of(constant: Any) -> Any:
+    """Return the copy of a constant, or else the constant."""
+    entry = _COPIES.get(id(constant))
+    return constant if entry is None or entry.copied is None else entry.copied
+
+
+def constant(value: Any) -> Any:
+    """Return what a step reads in place of an existing object. Raise ModelFault if it would see one order of a set."""
+    if id(value) not in _COPIES and not is_python_set(value):
+        return value
+    return value if ACTIVE_RUN.get() is None else _required(value, _COPIES)
+
+
+def created(value: Any) -> Any:
+    """Return what a step gets in place of the result of Python's own code, which may be a new set."""
+    is_new_set = is_python_set(value) and id(value) not in _COPIES and ACTIVE_RUN.get() is not None
+    return as_picking(value) if is_new_set else constant(value)
+
+
+def with_picking_sets(value: Any) -> Any:
+    """Like `created`, for a new object that may hold sets at any depth."""
+    copies = {} if ACTIVE_RUN.get() is None else _new_copies(_reachable([value]))
+    return _required(value, copies) if id(value) in copies else value
+
+
+def _required(value: Any, copies: dict[int, _Copy]) -> Any:
+    entry = copies.get(id(value))
+    if entry is not None and entry.copied is not None:
+        return entry.copied
+    advice = "keep a constant set in a list, a dict or a dataclass, and write a factory as `lambda: set()`"
+    raise ModelFault("pick", f"Quorate cannot try each order of the elements in this {type(value).__name__}: {advice}")
+
+
+def _new_copies(objects: list[Any]) -> dict[int, _Copy]:
+    """Copy each of the objects that reaches a set, and has no copy yet. The copies share all other parts."""
+    if not any(map(is_python_set, objects)):
+        return {}
+    reached = [_reachable([item]) for item in objects if id(item) not in _COPIES]
+    # An object reaches more than its parts do, so they precede it.
+    holders = [parts[0] for parts in sorted(reached, key=len) if any(map(is_python_set, parts))]
+    memo = {id(item): copy_of(item) for item in objects}
+    for holder in holders:
+        del memo[id(holder)]
+    copies = [_copy(holder, memo) for holder in holders]
+    return {id(item): _Copy(item, _parts(item), copied) for item, copied in zip(holders, copies, strict=True)}
+
+
+def _copy(holder: Any, memo: dict[int, Any]) -> Any:
+    def convert(part: Any) -> Any:
+        return copy.deepcopy(part, memo)
+
+    try:
+        if is_python_set(holder):
+            copied = as_picking(holder, convert)
+        elif isinstance(holder, MappingProxyType):
+            copied = MappingProxyType(*map(convert, _parts(holder)))
+        elif isinstance(holder, BuiltinMethodType | MethodWrapperType):
+            copied = getattr(convert(holder.__self__), holder.__name__)
+        else:
+            copied = convert(holder)
+    except Exception:  # noqa: BLE001 - a class may refuse in any way, which matters only if a step reads the constant
+        return None
+    memo[id(holder)] = copied
+    return None if any(map(is_python_set, _reachable([copied]))) else copied
+
+
+def _reachable(roots: Iterable[Any]) -> list[Any]:
+    objects = {id(root): root for root in roots}
+    queue = list(objects.values())
+    for item in queue:  # the list grows
+        new_parts = {id(part): part for part in _parts(item) if id(part) not in objects}
+        objects |= new_parts
+        queue += new_parts.values()
+    return queue
+
+
+def _parts(value: Any) -> list[Any]:
+    is_own = type(value).__module__.startswith("quorate.") or hasattr(type(value), "_declaring_classes")
+    return [] if is_own or isinstance(value, NAMESPACES) else gc.get_referents(value)

@@ -1,0 +1,246 @@
+"""Every set that a step can get picks its own order, wherever it was created and whatever reads it.
+
+Regression: 2.0.0 listed the functions that read a set, and any other saw one order or was refused. The expected values
+follow from the manual: each element of a set may come first.
+"""
+
+import sys
+import textwrap
+from pathlib import Path
+
+import pytest
+
+from quorate import LoadError, check
+from quorate.data.errors import Exit
+from quorate.language.loading.finder import find_model
+
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
+
+MODEL = """\
+import collections, copy, dataclasses, enum, functools, itertools, math, operator, statistics, types, typing
+import other
+from quorate import *
+
+def head(groups):
+    # Library code reads the set.
+    return next(itertools.chain.from_iterable(groups))
+
+{constants}
+
+class M(Model):
+    Small = Int(1, 2)
+    Ping = Message(n=Small)
+    x = Int(0, 3, init=0)
+    group = Set(Small, init={{1, 2}})
+    bag = Bag(Small, 2, init=(1, 2))
+    many = Set(Int(0, 9), init=set(range(10)))
+    net = Network(Ping)
+    {members}
+    GROUPS = [{{1, 2}}]
+
+    @action
+    def step(self):
+        while False:
+            pass
+{body}
+
+    @invariant
+    def ok(self):
+        return self.x != 2
+"""
+
+
+@pytest.fixture(autouse=True)
+def _in_empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def load(body, constants="", members=""):
+    Path("other.py").write_text("GROUPS = [{1, 2}]")
+    Path("m.py").write_text(MODEL.format(constants=constants, members=members, body=textwrap.indent(body, " " * 8)))
+    return find_model("m.py")
+
+
+def outcomes(model):
+    """Return the values of x after one step, which must not fail."""
+    [start] = model.initial_states()
+    steps = list(model._interpreter.transitions(start))
+    assert [step.fault for step in steps if step.fault] == []
+    return {step.state["x"] for step in steps}
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "next(itertools.compress([2, 1], selectors={0, 1}))",
+        "int(statistics.fmean([2, 1], weights={0, 1}))",
+        "bytes(source={1, 2})[0]",
+        "next(iter(collections.ChainMap({1, 2})))",
+    ],
+)
+def test_a_search_finds_the_order_that_a_library_function_hid(value):
+    check(load(f"self.x = {value}")).assert_violates("ok")
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "head([self.group])",
+        "head([self.bag])",
+        "collections.UserList(self.bag)[0]",
+        "int(str(self.bag)[1])",
+        "bytes(source=self.group | {1})[0]",
+        "bytes(source=(message.n for message in self.net))[0]",
+        "next(iter(collections.ChainMap(self.net))).n",
+    ],
+)
+def test_a_collection_of_the_state_picks(value):
+    sends = "self.net.send(self.Ping(n=1))\nself.net.send(self.Ping(n=2))"
+    assert outcomes(load(f"{sends}\nself.x = {value}")()) == {1, 2}
+
+
+@pytest.mark.parametrize("collection", ["self.group", "self.bag"])
+def test_a_value_of_the_state_picks(collection):
+    """Python cannot hash a mutable dataclass, so this step runs on values."""
+    constants = "@dataclasses.dataclass\nclass Entry:\n    n: bool"
+    body = f"seen = {{self.entry}}\nself.x = head([{collection}])"
+    model = load(body, constants, "entry = Var(Entry, init=Entry(True))")()
+    assert outcomes(model) == {1, 2}
+    assert model._interpreter.runs_beyond_python
+
+
+BOX = "@dataclasses.dataclass\nclass Box:\n    items: object = "
+
+
+@pytest.mark.parametrize(
+    ("constants", "body"),
+    [
+        ("", "d = collections.defaultdict(set)\nd[0].update([1, 2])\nself.x = list(d[0])[0]"),
+        ("", "d = collections.defaultdict(set[int])\nd[0] |= {1, 2}\nself.x = head(d.values())"),
+        ("", "self.x = list({1: 0}.keys() | {2: 0}.keys())[0]"),
+        ("", "keys = {1: 0}.keys()\nkeys |= [2]\nself.x = head([keys])"),
+        ("", "held = [{1: 0}.keys()]\nheld[0] ^= [2]\nself.x = head(held)"),
+        ("", "self.x = head(map(operator.or_, [{1: 0}.keys()], [[2]]))"),
+        ("", "self.x = head(map({1: 0}.keys().__or__, [[2]]))"),
+        ("", "self.x = head([collections.UserDict({1: 0}).keys() | [2]])"),
+        ("", "self.x = head(map(frozenset, [[1, 2]]))"),
+        ("", "self.x = head(map(set.union, [{1}], [{2}]))"),
+        ("", "self.x = head([{n for n in (1, 2)}.copy()])"),
+        ("", "self.x = head(copy.deepcopy([{1, 2}]))"),
+        ("", "self.x = head([{1, 2, 3} - {3}])"),
+        ("class Quorum(frozenset):\n    pass", "self.x = head([Quorum([1, 2])])"),
+        ("class Votes(set):\n    def some(self):\n        return head([self])", "self.x = Votes([1, 2]).some()"),
+        (
+            BOX + "dataclasses.field(default_factory=set)",
+            "b = Box()\nb.items.update([1, 2])\nself.x = list(b.items)[0]",
+        ),
+        (BOX + "frozenset({1, 2})", "self.x = head(dataclasses.astuple(Box()))"),
+        ("class Row(typing.NamedTuple):\n    items: object = frozenset({1, 2})", "self.x = head(Row())"),
+    ],
+)
+def test_a_set_that_a_step_creates_picks(constants, body):
+    assert outcomes(load(body, constants)()) == {1, 2}
+
+
+@pytest.mark.parametrize(
+    ("constants", "value"),
+    [
+        ("S = {1, 2}", "list(S)[0]"),
+        ("S = [{1, 2}]", "list(dict(S))[0]"),
+        ("S = {frozenset({1, 2})}", "head(S)"),
+        ("S = {frozenset({1, 2}): 0}", "head(S)"),
+        ("S = frozendict(a={1, 2})", "head(S.values())"),
+        ("S = types.MappingProxyType({0: {1, 2}})", "head(S.values())"),
+        ("S = collections.deque([{1, 2}])", "head(S)"),
+        ("S = [{1, 2}]\nS.append(S)", "head(S[1])"),
+        ("S = functools.partial(head, [{1, 2}])", "S()"),
+        ("S = {0: {1, 2}}.values", "head(S())"),
+        ("", "head(other.GROUPS)"),
+        ("", "head(self.GROUPS)"),
+        ("", "head(M.GROUPS)"),
+        ("class Config:\n    GROUPS = [{1, 2}]", "head(Config.GROUPS)"),
+        ("class Config:\n    GROUPS = [{1, 2}]\nS = Config()", "head(S.GROUPS)"),
+        ("class Config:\n    def some(self):\n        return head([{1, 2}])\nS = Config()", "S.some()"),
+        ("class Config:\n    __slots__ = ['groups']\nS = Config()\nS.groups = [{1, 2}]", "head(S.groups)"),
+        (BOX + "None\nS = Box({1, 2})", "head(dataclasses.astuple(S))"),
+        ("class Quorum(frozenset):\n    pass\nS = [Quorum([1, 2])]", "head(S)"),
+        ("class Role(enum.Enum):\n    A = (frozenset({1, 2}),)", "head(next(iter(Role)).value)"),
+        ("def some(groups=[{1, 2}]):\n    return head(groups)", "some()"),
+        ("def some(*, groups=[{1, 2}]):\n    return head(groups)", "some()"),
+        ("def make(groups):\n    return lambda: head(groups)\nsome = make([{1, 2}])", "some()"),
+        ("head.groups = [{1, 2}]", "head(head.groups)"),
+    ],
+)
+def test_a_set_in_a_constant_picks(constants, value):
+    assert outcomes(load(f"self.x = {value}", constants)()) == {1, 2}
+
+
+def test_a_set_with_a_placeholder_picks():
+    model = load(
+        "self.x = head(S).index + 1",
+        "Server = Node(2, symmetric=False)\nS = [{Server[0], Server[1]}]",
+        "Server = Server",
+    )
+    assert outcomes(model()) == {1, 2}
+
+
+def test_a_constant_keeps_one_order_and_its_identity():
+    body = "self.x = 1 + (list(S) != list(HELD[0]) or S is not HELD[0] or HELD[1] is not MARK)"
+    assert outcomes(load(body, "S = {1, 2}\nMARK = object()\nHELD = [S, MARK]")()) == {1}
+
+
+def test_a_script_keeps_its_constants_and_can_change_them():
+    model = load("self.x = head(S)", "S = [{1}]")
+    check(model).assert_holds()
+    [group] = sys.modules[model.__module__].S
+    assert type(group) is set
+    group.add(2)
+    check(model).assert_violates("ok")
+
+
+@pytest.mark.parametrize(
+    ("constants", "name"), [("S = {1}", "S"), ("class Config:\n    S = {1}", "Config.S"), ("S = [{1}]", "S[0]")]
+)
+def test_a_step_cannot_change_a_constant_set(constants, name):
+    with pytest.raises(LoadError, match="not part of the state"):
+        check(load(f"seen = {name}\nseen.add(3)\nself.x = 1", constants))
+
+
+@pytest.mark.parametrize(
+    ("constants", "value"),
+    [
+        ("S = {0: {1, 2}}.values()", "head(S)"),
+        ("class Same(list):\n    def __deepcopy__(self, memo):\n        return self\nS = Same([{1, 2}])", "head(S)"),
+        ("class Table(collections.defaultdict):\n    pass", "len(Table(set)[0])"),
+    ],
+)
+def test_a_set_that_cannot_pick_is_refused(constants, value):
+    result = check(load(f"self.x = {value}", constants))
+    assert result.exit_code == Exit.MODEL_FAULT
+    assert "cannot try each order" in str(result)
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        "sum(many), math.prod(many), math.fsum(many), sorted(many), max(many), all(many), set(many), frozenset(many)",
+        "many.isdisjoint(many), many.issubset(many), many.intersection(many), many ^ many, many <= many",
+        "copy.copy(many), copy.deepcopy([many])",
+        "table.keys() & many, many & table.keys(), many <= table.keys(), table.keys() >= many, many == table.keys()",
+        "many in [many], 11 in many",
+        "0\nself.many = many\nself.many |= many\nself.many.update(many)",
+    ],
+)
+@pytest.mark.parametrize("many", ["self.many", "set(range(10))"])
+def test_code_that_ignores_the_order_does_not_pick(many, use):
+    """Ten elements have more orders than a step may try."""
+    assert outcomes(load(f"many = {many}\ntable = dict.fromkeys(range(10))\nseen = {use}\nself.x = 1")()) == {1}
+
+
+def test_a_set_has_the_class_and_the_text_of_pythons():
+    tests = [
+        "type({1}) is set and type(frozenset()) is frozenset and type(Quorum([1])) is Quorum",
+        "type(frozenset() | {1}) is frozenset and type({1} | frozenset()) is set and isinstance(Quorum(), Quorum)",
+        'str([set(), {1}, frozenset({1}), Quorum([1])]) == "[set(), {1}, frozenset({1}), Quorum({1})]"',
+    ]
+    assert outcomes(load(f"self.x = int({' and '.join(tests)})", "class Quorum(frozenset):\n    pass")()) == {1}
