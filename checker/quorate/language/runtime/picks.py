@@ -13,7 +13,7 @@ from typing import Any
 
 from quorate.data.errors import LoadError
 from quorate.host.step_polling import POLLS_IN_STEP
-from quorate.language.types import ModelFault
+from quorate.language.types import ModelFault, unordered
 
 MAX_RUNS = 10_000
 FEWER_PICKS = (
@@ -106,7 +106,7 @@ class PickRun:
         return tape.chosen[position] % count
 
 
-ACTIVE_RUN: ContextVar[PickRun | None] = ContextVar("pick_run", default=None)
+ACTIVE_RUN: ContextVar[PickRun | None] = unordered.ACTIVE_RUN
 """None in code that compiles, which can share instrumented helpers with code that picks."""
 
 
