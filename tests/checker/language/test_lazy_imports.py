@@ -1,9 +1,15 @@
 """`lazy` imports run while a model loads, and never in a step."""
 
+import subprocess
+import sys
+
 import pytest
 
 from quorate import LoadError, check
+from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
+
+pytestmark = pytest.mark.never_sampled
 
 MODEL = """\
 from quorate import Int, Model, action, invariant, require
@@ -67,3 +73,51 @@ def test_a_missing_module_fails_every_load(tmp_path):
     for _ in range(2):
         with pytest.raises(LoadError, match="no_limits"):
             load(tmp_path, "lazy from no_limits import LIMIT")
+
+
+SCRIPT = """\
+from quorate import *
+{imports}
+
+class Election(Model):
+    leader = Int(0, 2, init=0)
+
+    @action
+    def elect(self):
+        {call}
+
+    @invariant
+    def never_two(self):
+        return self.leader != 2
+
+print(check(Election).exit_code)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("imports", "call", "mode"),
+    [
+        ("lazy from tools.picking import any_of", "self.leader = any_of()", "normal"),
+        ("lazy from tools.picking import any_of", "choose = any_of; self.leader = choose()", "normal"),
+        ("lazy import tools.picking", "choose = tools.picking.any_of; self.leader = choose()", "normal"),
+        ("import chain\nlazy import no_such_module", "choose = chain.any_of; self.leader = choose()", "normal"),
+        ("from tools.picking import any_of", "require(self.leader == 0); self.leader = any_of()", "all"),
+    ],
+)
+def test_a_script_checks_a_helper_that_it_imports_lazily(tmp_path, imports, call, mode):
+    """Regression: the helper saw one order of its set or was refused, and `import *` found no names in mode "all"."""
+    (tmp_path / "tools").mkdir()
+    (tmp_path / "tools/__init__.py").touch()
+    (tmp_path / "tools/picking.py").write_text("def any_of():\n    return next(iter({1, 2}))")
+    (tmp_path / "chain.py").write_text("lazy from tools.picking import any_of")
+    (tmp_path / "election.py").write_text(SCRIPT.format(imports=imports, call=call))
+    command = [sys.executable, "-X", f"lazy_imports={mode}", "election.py"]
+    script = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert (script.stdout.strip(), script.stderr) == (str(Exit.SAFETY), "")
+
+
+def test_a_helper_may_import_the_model_that_imports_it_lazily(tmp_path):
+    limits = "from counter import Counter\ndef limit(): return 2"
+    model = load(tmp_path, "lazy from limits import limit", "limit()", limits=limits)
+    assert check(model).assert_holds().states.distinct == 3

@@ -14,6 +14,7 @@ import re
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import Any
@@ -26,7 +27,7 @@ from quorate.language.python_types import data_members, enum_classes
 from quorate.language.source.bytecode import written_code
 from quorate.language.source.locations import is_library_module, is_library_path
 from quorate.language.source.parse_cache import find_function_def, parse_file, referenced_names
-from quorate.language.source.scopes import closure_values, nonlocal_value
+from quorate.language.source.scopes import closure_values, nonlocal_value, resolve_imports
 from quorate.language.transform.generated_functions import generated_tree
 
 _QUORATE_DIR = f"{Path(__file__).parents[1]}{os.sep}"
@@ -235,7 +236,7 @@ def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
 
 
 def named_objects(model: Any, roots: Iterable[Any]) -> list[Any]:
-    """Return the `named_functions`, and all objects that they name."""
+    """Return the `named_functions`, and all objects that they name. This runs the `lazy` imports among those."""
     seen: dict[int, Any] = {}
     names: set[str] = set()
     # The attributes of the objects found so far, until some function uses their name.
@@ -251,6 +252,12 @@ def named_objects(model: Any, roots: Iterable[Any]) -> list[Any]:
             continue
         seen[id(value)] = value
         pending += _referents(value)
+        # While a module loads, an import of a cycle may fail. If it fails later too, the step reports the error.
+        with suppress(Exception):
+            if isinstance(value, ModuleType) and not is_library_module(value):
+                resolve_imports(vars(value), vars(value))
+            elif _may_run_in_step(value):
+                resolve_imports(value.__globals__, referenced_names(value.__code__))
         if not isinstance(value, FunctionType):
             for name, item in user_attributes(value):
                 is_used = name in names or (name.startswith("__") and not isinstance(value, ModuleType))

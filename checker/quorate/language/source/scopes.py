@@ -2,9 +2,27 @@
 
 from __future__ import annotations
 
+import sys
+import types
+from collections.abc import Iterable
 from contextlib import suppress
 from types import FunctionType
 from typing import Any
+
+LAZY_IMPORT: Any = getattr(types, "LazyImportType", None)
+"""None in the browser playground, which runs Python 3.14."""
+
+
+def resolve_imports(namespace: dict[str, Any], names: Iterable[str]) -> None:
+    """Run the `lazy` imports behind some names of a module. Until then, its namespace has only their proxies."""
+    for name in list(names):
+        if type(value := namespace.get(name)) is LAZY_IMPORT:
+            namespace[name] = value.resolve()
+    # `lazy import package.module` leaves the package without that attribute.
+    for pending in list(getattr(sys, "lazy_modules", ())) if "__path__" in namespace else ():
+        package, _, name = pending.rpartition(".")
+        if package == namespace["__name__"]:
+            getattr(sys.modules.get(package), name, None)
 
 
 def closure_values(function: FunctionType) -> dict[str, Any]:
