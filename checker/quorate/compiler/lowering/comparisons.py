@@ -6,12 +6,13 @@ import ast
 import math
 
 from quorate.compiler import ir
-from quorate.compiler.compile_error import as_limits
+from quorate.compiler.compile_error import CompileError, as_limits
 from quorate.compiler.lowering.coercion import BOOL, non_optional, shared_strings
 from quorate.compiler.lowering.conditions import negate
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import with_prelude
 from quorate.compiler.lowering.equality import equals, not_equals
+from quorate.compiler.lowering.foreign_constants import reject_foreign_constant
 from quorate.compiler.lowering.membership import lower_membership
 from quorate.compiler.lowering.operators import lower_operands
 from quorate.compiler.lowering.ordering import compare_lexicographically, compare_order
@@ -33,10 +34,15 @@ MAX_EXACT_NUMERATOR = 2**40
 
 def lower_comparison(ctx: LoweringContext, node: ast.Compare) -> ir.Expr:
     operands = [node.left, *node.comparators]
-    parts = [
-        _compare_pair(ctx, left, op, right, node)
-        for left, op, right in zip(operands, node.ops, operands[1:], strict=False)
-    ]
+    parts = []
+    for left, op, right in zip(operands, node.ops, operands[1:], strict=False):
+        try:
+            parts.append(_compare_pair(ctx, left, op, right, node))
+        except CompileError as error:
+            if error.diagnostic.is_limit and error.diagnostic.code == "Q310":
+                reject_foreign_constant(ctx, left, right)
+                reject_foreign_constant(ctx, right, left)
+            raise
     return parts[0] if len(parts) == 1 else ir.Lazy(BOOL, "and", tuple(parts))
 
 
