@@ -96,7 +96,7 @@ class SuiteBaselines:
 
     def with_examined_edits(self, outcomes: Sequence[CheckOutcome], examiner: EditExaminer) -> tuple[CheckOutcome, ...]:
         """Compare the outcomes again, with what the recorded version of each model reveals."""
-        checks = [(outcome, self._record(outcome)) for outcome in outcomes]
+        checks = [(outcome, examiner.with_constants(outcome, self._record(outcome))) for outcome in outcomes]
         revised = []
         for (outcome, record), edits in zip(checks, examiner.examine(checks), strict=True):
             compared = outcome if record is None or edits == NO_FINDINGS else self._compare(outcome, record, edits)

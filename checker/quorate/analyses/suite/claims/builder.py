@@ -21,6 +21,7 @@ from quorate.analyses.suite.claim import (
 from quorate.analyses.suite.claims.setting import describe_implicit_loss, describe_setting
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.meaning import ModelSource
+from quorate.analyses.suite.definitions.module_text import describe_interpreted_parts
 from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.analyses.suite.definitions.versions import step_source
 from quorate.analyses.suite.model_facts import describe_model
@@ -52,7 +53,7 @@ def with_claims(outcome: CheckOutcome, model: Model) -> CheckOutcome:
     scope = ClaimScope(fixed=facts.values, faults=str(check.faults or ""), assumptions=check.origin.notes.assumptions)
     scope = replace(scope, limits=fixed_limits(model))
     older = {version: _older_fingerprints(outcome, model, scope, version) for version in check.origin.older_versions}
-    claims = tuple(_with_setting(claim, outcome, model) for claim in _claims(outcome, source, scope))
+    claims = _with_settings(outcome, source, scope)
     outcome = replace(outcome, model=facts, claims=claims, older_fingerprints=older)
     return replace(outcome, code=source.step_code()) if check.origin.has_baseline else outcome
 
@@ -65,18 +66,25 @@ def _older_fingerprints(
 
         return _claims(outcome, Version5Source.shared(model), scope), None
     source = step_source(model, version)
-    return tuple(_with_setting(claim, outcome, model) for claim in _claims(outcome, source, scope)), source.step_code()
+    return _with_settings(outcome, source, scope), source.step_code()
 
 
-def _with_setting(claim: SuiteClaim, outcome: CheckOutcome, model: Model) -> SuiteClaim:
+def _with_settings(outcome: CheckOutcome, source: ModelSource, scope: ClaimScope) -> tuple[SuiteClaim, ...]:
+    interpreted = describe_interpreted_parts(source.model)
+    return tuple(_with_setting(claim, outcome, source.model, interpreted) for claim in _claims(outcome, source, scope))
+
+
+def _with_setting(claim: SuiteClaim, outcome: CheckOutcome, model: Model, interpreted: dict[str, str]) -> SuiteClaim:
     check, result = outcome.check, outcome.result
     is_universal = (claim.evidence.is_passing and claim.kind != "reachable") or claim.evidence is EvidenceKind.FORBIDDEN
-    if not is_universal or not check.origin.has_baseline:
+    if not check.origin.has_baseline:
         return claim
+    if not is_universal:
+        return replace(claim, scope=replace(claim.scope, setting=interpreted))
     # Walks and reduced searches may miss an action that can fire.
     is_complete = isinstance(check, SearchCheck) and not check.reduce and outcome.exit_code == Exit.HOLDS
     actions = result.actions if is_complete and isinstance(result, CheckResult) else ()
-    setting = describe_setting(model, claim.scope.limits, actions)
+    setting = describe_setting(model, claim.scope.limits, actions) | interpreted
     if claim.kind in ("recoverable", "refines") or claim.scope.fairness:
         setting |= describe_implicit_loss(model)
     return replace(claim, scope=replace(claim.scope, setting=setting))

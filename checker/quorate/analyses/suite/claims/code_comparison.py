@@ -11,6 +11,7 @@ from functools import cached_property
 from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.claim import Fingerprinted, LostClaim, StepCode
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings
+from quorate.analyses.suite.definitions.module_text import INTERPRETED
 from quorate.data.errors import join_names
 
 NOT_RULED_OUT = "z3 found no step that evades a check, but cannot rule out a weaker one"
@@ -25,6 +26,9 @@ class CodeComparison:
         self.old = old.code or StepCode()
         self.new = new.code or StepCode()
         self.renamed_variables = pair_renamings(old.variables, new.variables)
+        digests = interpreted_digests(new)
+        self._doubtful = {name for name, digest in interpreted_digests(old).items() if digests.get(name) != digest}
+        """The actions and properties that run in CPython, if a constant may have changed. They count as edited."""
         self.renamed_actions: dict[str, str] = {}
         self.unchanged: set[str] = set()
         """The new names of the actions that have kept their code."""
@@ -66,7 +70,8 @@ class CodeComparison:
 
     def _has_same_code(self, old: Fingerprinted, new: Fingerprinted) -> bool:
         variables = tuple(self.renamed_variables.get(name, name) for name in old.variables)
-        return old.digest == new.digest and variables == new.variables
+        owners = old.steps if old.name.startswith("the bound ") else [old.name.removeprefix("the constraint ")]
+        return old.digest == new.digest and variables == new.variables and self._doubtful.isdisjoint(owners)
 
     def _renamed_steps(self, old: Fingerprinted) -> Iterator[str]:
         for step in old.steps:
@@ -192,6 +197,12 @@ class CodeComparison:
             change = f"may be redefined: the code of {self._labels(doubtful)} changed"
             losses.append(LostClaim(self.check, "code changed", subject.name, change, diff, self.obstacle_of(doubtful)))
         return losses
+
+
+def interpreted_digests(record: CheckRecord) -> dict[str, str]:
+    """Return the digest of the constants of each action or property that runs in CPython."""
+    settings = (item for claim in record.claims or () for item in claim.scope.setting.items())
+    return {key.removeprefix(INTERPRETED): digest for key, digest in settings if key.startswith(INTERPRETED)}
 
 
 def _action(step: str) -> str:

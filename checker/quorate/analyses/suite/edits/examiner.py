@@ -20,12 +20,13 @@ from typing import TYPE_CHECKING
 from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
 from quorate.analyses.suite.claim import EvidenceKind, SuiteClaim
-from quorate.analyses.suite.claims.code_comparison import CodeComparison
+from quorate.analyses.suite.claims.code_comparison import CodeComparison, interpreted_digests
 from quorate.analyses.suite.claims.comparison import claims_record, compare_counts
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.claims.setting import describe_setting, narrower_setting
 from quorate.analyses.suite.claims.shipped_changes import as_recorded
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
+from quorate.analyses.suite.definitions.module_text import INTERPRETED, module_digest
 from quorate.analyses.suite.definitions.versions import step_source
 from quorate.analyses.suite.model_facts import describe_model
 from quorate.analyses.suite.outcome import CheckOutcome
@@ -149,6 +150,19 @@ class EditExaminer:
                 findings |= {number: EditFindings(obstacle=error) for number in group for error in errors}
                 self.notes += [] if has_other_code else errors
         return [findings.get(number, NO_FINDINGS) for number in range(len(checks))]
+
+    def with_constants(self, outcome: CheckOutcome, record: CheckRecord | None) -> CheckRecord | None:
+        """Take the `module_digest` from git for code that runs in CPython, if a record is older than that digest."""
+        if record is None or not record.claims:
+            return record
+        missing = interpreted_digests(claims_record(outcome, record)).keys() - interpreted_digests(record).keys()
+        if missing and self._has_edited_files(outcome.check):
+            with SuppressQuorateError():
+                digest = module_digest(self.versions[0].of(outcome.check).load())
+                first, *others = record.claims
+                setting = {**first.scope.setting, **{INTERPRETED + name: digest for name in missing}}
+                return replace(record, claims=(replace(first, scope=replace(first.scope, setting=setting)), *others))
+        return record
 
     def _has_edited_files(self, check: SuiteCheck) -> bool:
         for previous in self.versions:
