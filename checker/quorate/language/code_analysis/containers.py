@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import functools
 from collections import UserList, deque
-from collections.abc import Mapping
+from collections.abc import Callable, Iterable, Mapping
 from string.templatelib import Interpolation, Template
 from types import FunctionType
 from typing import Any, TypeAliasType
@@ -49,3 +49,14 @@ def contained_values(value: Any) -> list[Any] | None:
             except NameError:  # the alias names something that only a type checker imports
                 return []
     return [*value, *value.values()] if is_plain_mapping(value) else None
+
+
+def reachable(roots: Iterable[Any], parts_of: Callable[[Any], Iterable[Any]]) -> list[Any]:
+    """Return the roots, followed by their parts at any depth. Each object occurs once, even in a cycle."""
+    objects = {id(root): root for root in roots}
+    queue = list(objects.values())
+    for item in queue:  # the list grows
+        new_parts = {id(part): part for part in parts_of(item) if id(part) not in objects}
+        objects |= new_parts
+        queue += new_parts.values()
+    return queue

@@ -9,10 +9,12 @@ from __future__ import annotations
 import copy
 import enum
 import gc
-from collections.abc import Iterable
+from collections.abc import Callable
+from contextlib import suppress
 from types import BuiltinMethodType, FunctionType, MappingProxyType, MethodWrapperType, ModuleType
 from typing import Any, NamedTuple
 
+from quorate.language.code_analysis.containers import reachable
 from quorate.language.objects.python_sets import as_picking, is_python_set
 from quorate.language.types import ModelFault
 from quorate.language.types.unordered import ACTIVE_RUN
@@ -37,7 +39,7 @@ def copy_constants(constants: list[Any]) -> None:
     """Copy those constants that hold a set. Keep the earlier copies, unless a script has since changed an original."""
     # Code can read the attributes of an enum's members without naming either.
     enums = (item for item in constants if isinstance(item, enum.EnumType))
-    objects = _reachable([*constants, *(vars(member) for kind in enums for member in kind)])
+    objects = reachable([*constants, *(vars(member) for kind in enums for member in kind)], _parts)
     known = [_COPIES[id(item)] for item in objects if id(item) in _COPIES]
     if any(list(map(id, entry.parts)) != list(map(id, _parts(entry.original))) for entry in known):
         for entry in known:
@@ -66,7 +68,7 @@ def created(value: Any) -> Any:
 
 def with_picking_sets(value: Any) -> Any:
     """Like `created`, for a new object that may hold sets at any depth."""
-    copies = {} if ACTIVE_RUN.get() is None else _new_copies(_reachable([value]))
+    copies = {} if ACTIVE_RUN.get() is None else _new_copies(reachable([value], _parts))
     return _required(value, copies) if id(value) in copies else value
 
 
@@ -82,43 +84,39 @@ def _new_copies(objects: list[Any]) -> dict[int, _Copy]:
     """Copy each of the objects that reaches a set, and has no copy yet. The copies share all other parts."""
     if not any(map(is_python_set, objects)):
         return {}
-    reached = [_reachable([item]) for item in objects if id(item) not in _COPIES]
+    reached = [reachable([item], _parts) for item in objects if id(item) not in _COPIES]
     # An object reaches more than its parts do, so they precede it.
     holders = [parts[0] for parts in sorted(reached, key=len) if any(map(is_python_set, parts))]
     memo = {id(item): copy_of(item) for item in objects}
     for holder in holders:
         del memo[id(holder)]
-    copies = [_copy(holder, memo) for holder in holders]
-    return {id(item): _Copy(item, _parts(item), copied) for item, copied in zip(holders, copies, strict=True)}
+        if isinstance(holder, set):
+            # A cycle may lead to this set before its elements have been copied.
+            memo[id(holder)] = as_picking(holder)
+    for holder in holders:
+        # A class may refuse in any way, which matters only if a step reads the constant.
+        with suppress(Exception):
+            memo[id(holder)] = _copy(holder, lambda part: copy.deepcopy(part, memo))
+    copies = {}
+    for holder in holders:
+        copied = memo.get(id(holder), holder)
+        has_failed = any(map(is_python_set, reachable([copied], _parts)))
+        copies[id(holder)] = _Copy(holder, _parts(holder), None if has_failed else copied)
+    return copies
 
 
-def _copy(holder: Any, memo: dict[int, Any]) -> Any:
-    def convert(part: Any) -> Any:
-        return copy.deepcopy(part, memo)
-
-    try:
-        if is_python_set(holder):
-            copied = as_picking(holder, convert)
-        elif isinstance(holder, MappingProxyType):
-            copied = MappingProxyType(*map(convert, _parts(holder)))
-        elif isinstance(holder, BuiltinMethodType | MethodWrapperType):
-            copied = getattr(convert(holder.__self__), holder.__name__)
-        else:
-            copied = convert(holder)
-    except Exception:  # noqa: BLE001 - a class may refuse in any way, which matters only if a step reads the constant
-        return None
-    memo[id(holder)] = copied
-    return None if any(map(is_python_set, _reachable([copied]))) else copied
-
-
-def _reachable(roots: Iterable[Any]) -> list[Any]:
-    objects = {id(root): root for root in roots}
-    queue = list(objects.values())
-    for item in queue:  # the list grows
-        new_parts = {id(part): part for part in _parts(item) if id(part) not in objects}
-        objects |= new_parts
-        queue += new_parts.values()
-    return queue
+def _copy(holder: Any, convert: Callable[[Any], Any]) -> Any:
+    """Copy an object. `deepcopy` would keep the class of a set, and cannot rebuild a proxy or a built-in method."""
+    match holder:
+        case set():
+            set.__init__(convert(holder), as_picking(holder, convert))
+        case frozenset():
+            return as_picking(holder, convert)
+        case MappingProxyType():
+            return MappingProxyType(*map(convert, _parts(holder)))
+        case BuiltinMethodType() | MethodWrapperType():
+            return getattr(convert(holder.__self__), holder.__name__)
+    return convert(holder)
 
 
 def _parts(value: Any) -> list[Any]:

@@ -12,7 +12,7 @@ from types import ModuleType
 from typing import Any
 
 from quorate.language.code_analysis.call_graph import model_functions
-from quorate.language.code_analysis.containers import contained_values
+from quorate.language.code_analysis.containers import contained_values, reachable
 from quorate.language.objects.cells import Cell
 from quorate.language.objects.constant_sets import copy_constants, copy_of
 from quorate.language.objects.sharing import walk_objects
@@ -28,19 +28,11 @@ class Constants:
 
     def __init__(self, model: Any) -> None:
         self._saved: list[tuple[Any, Any]] = []
-        seen: dict[int, Any] = {}
         named = list(_named_objects(model))
         copy_constants(named)
-        pending = [*named, *map(copy_of, named)]
-        while pending:
-            item = pending.pop()
-            if id(item) in seen:
-                continue
-            seen[id(item)] = item
-            contents = fields_of(item) if is_data_object(item) else item
+        for item in reachable([*named, *map(copy_of, named)], lambda item: contained_values(_contents(item)) or ()):
             if isinstance(item, list | set | dict) or is_mutable_class(type(item)):
-                self._saved.append((item, copy.copy(contents)))
-            pending += contained_values(contents) or ()
+                self._saved.append((item, copy.copy(_contents(item))))
 
     @property
     def objects(self) -> list[Any]:
@@ -64,6 +56,10 @@ class Constants:
         return [(item, saved) for item, saved in self._saved if _has_changed(item, saved)]
 
 
+def _contents(item: Any) -> Any:
+    return fields_of(item) if is_data_object(item) else item
+
+
 def _restore(item: Any, saved: Any) -> None:
     if is_data_object(item):
         for name, value in saved.items():
@@ -74,7 +70,7 @@ def _restore(item: Any, saved: Any) -> None:
 
 
 def _has_changed(item: Any, saved: Any) -> bool:
-    item = fields_of(item) if is_data_object(item) else item
+    item = _contents(item)
     if isinstance(item, set) or len(item) != len(saved):
         return bool(item != saved)
     present, earlier = (item.values(), saved.values()) if isinstance(item, dict) else (item, saved)

@@ -13,7 +13,7 @@ from quorate.language.node_declarations import NodeConstant, Party
 from quorate.language.params import Expression, NodeCount, parameters_in
 from quorate.language.placeholders.class_constants import resolve_constant
 from quorate.language.type_forms.aliases import aliased_type, calling_model
-from quorate.language.types import Compound, RecordType, UnionType, as_pattern_class
+from quorate.language.types import Compound, ModelFault, RecordType, UnionType, as_pattern_class
 from quorate.language.types.python_classes import fields_of, is_data_object
 
 Placeholder = Expression | Declaration | RecordConstant | NodeConstant
@@ -34,13 +34,20 @@ def parts_of(value: Any) -> Iterable[Any]:
 
 def placeholders_in(value: Any) -> list[Placeholder]:
     """Return the placeholders in a constant, which may itself be one."""
-    parts = [value]
+    return [part for part in _with_parts([value]) if isinstance(part, Placeholder)]
+
+
+def contains_itself(value: Any) -> bool:
+    return any(part is value for part in _with_parts([*parts_of(value)]))
+
+
+def _with_parts(parts: list[Any]) -> list[Any]:
     seen = set()
     for part in parts:  # the list grows
         if id(part) not in seen:
             seen.add(id(part))
             parts += parts_of(part)
-    return [part for part in parts if isinstance(part, Placeholder)]
+    return parts
 
 
 def bind_placeholder(placeholder: Placeholder, model: Any) -> Any:
@@ -86,6 +93,8 @@ def _resolve(value: Any, model: Any) -> Any:
         return _value_of(value, model)
     if not placeholders_in(value):
         return value
+    if contains_itself(value):
+        raise ModelFault("type", "a constant that contains itself cannot hold a parameter, a type or a node")
     if is_data_object(value) and isinstance(value, tuple):
         return type(value)(**_resolve(fields_of(value), model))
     if is_data_object(value):

@@ -1,6 +1,7 @@
 """The parts of a constant that code can depend on without naming them, as in `a == b` or `Role(2)`.
 
-A fingerprint finds all other parts of an object by the attribute names in the model's source.
+A fingerprint finds all other parts of an object by the attribute names in the model's source. Like `meaning.py`, this
+module is frozen, because baselines store its results.
 """
 
 from __future__ import annotations
