@@ -48,6 +48,7 @@ class M(Model):
     def ok(self):
         return self.x != 2
 """
+ENTRY = "@dataclasses.dataclass\nclass Entry:\n    n: bool"
 
 
 @pytest.fixture(autouse=True)
@@ -89,6 +90,10 @@ def test_a_search_finds_the_order_that_a_library_function_hid(value):
         "head([self.bag])",
         "collections.UserList(self.bag)[0]",
         "int(str(self.bag)[1])",
+        "([] + self.bag)[0]",
+        "next(reversed(self.bag))",
+        "self.bag.copy()[0]",
+        "self.bag.pop()",
         "bytes(source=self.group | {1})[0]",
         "bytes(source=(message.n for message in self.net))[0]",
         "next(iter(collections.ChainMap(self.net))).n",
@@ -102,9 +107,8 @@ def test_a_collection_of_the_state_picks(value):
 @pytest.mark.parametrize("collection", ["self.group", "self.bag"])
 def test_a_value_of_the_state_picks(collection):
     """Python cannot hash a mutable dataclass, so this step runs on values."""
-    constants = "@dataclasses.dataclass\nclass Entry:\n    n: bool"
     body = f"seen = {{self.entry}}\nself.x = head([{collection}])"
-    model = load(body, constants, "entry = Var(Entry, init=Entry(True))")()
+    model = load(body, ENTRY, "entry = Var(Entry, init=Entry(True))")()
     assert outcomes(model) == {1, 2}
     assert model._interpreter.runs_beyond_python
 
@@ -235,6 +239,17 @@ def test_a_set_that_cannot_pick_is_refused(constants, value):
 def test_code_that_ignores_the_order_does_not_pick(many, use):
     """Ten elements have more orders than a step may try."""
     assert outcomes(load(f"many = {many}\ntable = dict.fromkeys(range(10))\nseen = {use}\nself.x = 1")()) == {1}
+
+
+def test_a_step_on_values_does_not_pick_needlessly():
+    body = """\
+seen = {self.entry}
+self.many = (self.many | set(range(10))) & self.many.copy()
+self.many.update(self.many)
+self.x = int(self.many <= self.many and self.many >= set(range(10)) and self.many == set(range(10)))"""
+    model = load(body, ENTRY, "entry = Var(Entry, init=Entry(True))")()
+    assert outcomes(model) == {1}
+    assert model._interpreter.runs_beyond_python
 
 
 def test_a_set_has_the_class_and_the_text_of_pythons():

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 from types import FunctionType, ModuleType
-from typing import Any
+from typing import Any, TypeGuard
 
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.code_analysis.containers import contained_values
@@ -274,7 +274,7 @@ def named_objects(model: Any, roots: Iterable[Any]) -> list[Any]:
     return list(seen.values())
 
 
-def _may_run_in_step(value: Any) -> bool:
+def _may_run_in_step(value: Any) -> TypeGuard[FunctionType]:
     # A class keeps its annotations in a function, which no step runs.
     return isinstance(value, FunctionType) and not is_library_function(value) and value.__name__ != "__annotate__"
 

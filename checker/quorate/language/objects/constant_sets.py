@@ -9,9 +9,9 @@ from __future__ import annotations
 import copy
 import enum
 import gc
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from types import BuiltinMethodType, FunctionType, MappingProxyType, MethodWrapperType, ModuleType
+from types import BuiltinMethodType, FunctionType, GeneratorType, MappingProxyType, MethodWrapperType, ModuleType
 from typing import Any, NamedTuple
 
 from quorate.language.code_analysis.containers import reachable
@@ -38,8 +38,8 @@ _COPIES: dict[int, _Copy] = {}
 def copy_constants(constants: list[Any]) -> None:
     """Copy those constants that hold a set. Keep the earlier copies, unless a script has since changed an original."""
     # Code can read the attributes of an enum's members without naming either.
-    enums = (item for item in constants if isinstance(item, enum.EnumType))
-    objects = reachable([*constants, *(vars(member) for kind in enums for member in kind)], _parts)
+    enums: Iterator[Any] = (item for item in constants if isinstance(item, enum.EnumType))
+    objects = reachable([*constants, *(vars(member) for kind in enums for member in kind.__members__.values())], _parts)
     known = [_COPIES[id(item)] for item in objects if id(item) in _COPIES]
     if any(list(map(id, entry.parts)) != list(map(id, _parts(entry.original))) for entry in known):
         for entry in known:
@@ -121,4 +121,4 @@ def _copy(holder: Any, convert: Callable[[Any], Any]) -> Any:
 
 def _parts(value: Any) -> list[Any]:
     is_own = type(value).__module__.startswith("quorate.") or hasattr(type(value), "_declaring_classes")
-    return [] if is_own or isinstance(value, NAMESPACES) else gc.get_referents(value)
+    return [] if is_own or isinstance(value, (*NAMESPACES, GeneratorType)) else gc.get_referents(value)

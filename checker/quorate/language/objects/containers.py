@@ -165,16 +165,28 @@ class PlainBag(Unordered, list[Any]):
         self._elements = elements
 
     def __hash__(self) -> int:  # type: ignore[override]
-        return hash(tuple(self.copy()))
+        return hash(tuple(list.copy(self)))
 
     def _ascending(self) -> list[Any]:
-        return _in_order(self._elements, self.copy())
+        return _in_order(self._elements, list.copy(self))
 
-    def __getitem__(self, index: Any) -> Any:
-        return list(self)[index]
+    def _on_list(self, reader: Callable[..., Any], *arguments: Any) -> Any:
+        """Run a method of `list`, which would bypass `__iter__`, on the elements in any order."""
+        return reader(list(self), *arguments)
 
-    def __repr__(self) -> str:
-        return repr(list(self))
+    __getitem__ = functools.partialmethod(_on_list, list.__getitem__)
+    __add__ = functools.partialmethod(_on_list, list.__add__)
+    __radd__ = functools.partialmethod(_on_list, lambda items, other: other + items)
+    __mul__ = __rmul__ = functools.partialmethod(_on_list, list.__mul__)
+    __reversed__ = functools.partialmethod(_on_list, list.__reversed__)
+    __repr__ = functools.partialmethod(_on_list, list.__repr__)
+    copy = functools.partialmethod(_on_list, list.copy)
+    index = functools.partialmethod(_on_list, list.index)
+
+    def pop(self, index: Any = -1) -> Any:
+        item = self[index]
+        self.discard(item)
+        return item
 
     def __contains__(self, item: Any) -> bool:
         return self.count(item) > 0

@@ -106,7 +106,7 @@ def as_picking(value: Any, convert: Callable[[Any], Any] = lambda part: part) ->
     builtin = _builtin_class(value)
     elements = list(map(convert, builtin.__iter__(value)))
     # The constructor of a user's subclass may take other arguments.
-    copied = builtin.__new__(picking_class(type(value)), elements)
+    copied = builtin.__new__(picking_class(value.__class__), elements)
     if builtin is set:
         set.update(copied, elements)
     for name, item in getattr(value, "__dict__", {}).items():

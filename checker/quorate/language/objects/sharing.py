@@ -90,7 +90,7 @@ def _contents(handle: Any) -> Any:
     if isinstance(handle, Entries):
         return handle.value()
     if isinstance(handle, set | PlainBag):
-        return set(handle) if isinstance(handle, set) else handle.copy()
+        return set(handle) if isinstance(handle, set) else list.copy(handle)
     return [part if _parts(part) is None else id(_handle(part)) for _, part in _parts(handle) or ()]
 
 

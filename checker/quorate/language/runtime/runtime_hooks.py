@@ -9,7 +9,7 @@ import math
 import operator
 import string
 from collections import Counter, UserString, defaultdict, deque
-from collections.abc import Callable, ItemsView, Iterable, Iterator, Mapping, MappingView, Set
+from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, MappingView, Set, ValuesView
 from itertools import combinations, combinations_with_replacement, permutations, product
 from types import (
     BuiltinFunctionType,
@@ -156,7 +156,7 @@ def callee(function: Any) -> Any:
         # The default of a field may be a set.
         return lambda *arguments, **keywords: with_picking_sets(function(*arguments, **keywords))
     if function is reversed:
-        return lambda items: reversed(list(items) if isinstance(items, MappingView) else items)
+        return lambda items: reversed(list(items) if isinstance(items, KeysView | ValuesView | ItemsView) else items)
     if function is operator.iadd or function is operator.iconcat:
         return _add_in_place
     if is_reflective(function):

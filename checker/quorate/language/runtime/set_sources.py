@@ -32,7 +32,7 @@ class SetSources(ast.NodeTransformer):
                 return node
             case ast.Call(ast.Attribute(_, "callee"), [ast.Name() | ast.Attribute() as function]):
                 # This hook looks the function up by itself, and `ResolveReads` needs its name.
-                node.args = [super().generic_visit(function)]
+                super().generic_visit(function)
                 return node
         super().generic_visit(node)
         match node:
@@ -43,8 +43,8 @@ class SetSources(ast.NodeTransformer):
             case ast.Set() | ast.SetComp():
                 return call_hook("created", node, node)
             case ast.BinOp(left, operator, right) | ast.Compare(left, [operator], [right]):
-                name = (SET_OPERATORS | SUBSET_TESTS).get(type(operator))
-                return node if name is None else call_hook("operate", node, ast.Constant(name), left, right)
+                method = (SET_OPERATORS | SUBSET_TESTS).get(type(operator))
+                return node if method is None else call_hook("operate", node, ast.Constant(method), left, right)
             case ast.AugAssign(ast.Name(name), operator) if type(operator) in SET_OPERATORS:
                 result = call_hook("created", node, ast.Name(name, ast.Load()))
                 return [node, ast.copy_location(ast.Assign([ast.Name(name, ast.Store())], result), node)]

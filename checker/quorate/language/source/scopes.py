@@ -16,8 +16,8 @@ LAZY_IMPORT: Any = getattr(types, "LazyImportType", None)
 def resolve_imports(namespace: dict[str, Any], names: Iterable[str]) -> None:
     """Run the `lazy` imports behind some names of a module. Until then, its namespace has only their proxies."""
     for name in list(names):
-        if type(value := namespace.get(name)) is LAZY_IMPORT:
-            namespace[name] = value.resolve()
+        if type(namespace.get(name)) is LAZY_IMPORT:
+            namespace[name] = namespace[name].resolve()
     # `lazy import package.module` leaves the package without that attribute.
     for pending in list(getattr(sys, "lazy_modules", ())) if "__path__" in namespace else ():
         package, _, name = pending.rpartition(".")
