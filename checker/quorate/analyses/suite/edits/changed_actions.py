@@ -250,6 +250,8 @@ def _undecided(error: Exception) -> StepComparison:
 def describe_obstacle(error: Exception) -> str:
     if isinstance(error, DeadlineExceeded):
         return OUT_OF_TIME
+    if isinstance(error, LoadError) and error.diagnostics and all(item.is_limit for item in error.diagnostics):
+        return "it runs in CPython, where any edit outside the model's methods may change it too"
     return error.message if isinstance(error, QuorateError) else str(error)
 
 
