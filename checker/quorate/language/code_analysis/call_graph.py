@@ -14,9 +14,10 @@ import re
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 from types import FunctionType, ModuleType
-from typing import Any
+from typing import Any, TypeGuard
 
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.code_analysis.containers import contained_values
@@ -26,7 +27,7 @@ from quorate.language.python_types import data_members, enum_classes
 from quorate.language.source.bytecode import written_code
 from quorate.language.source.locations import is_library_module, is_library_path
 from quorate.language.source.parse_cache import find_function_def, parse_file, referenced_names
-from quorate.language.source.scopes import closure_values, nonlocal_value
+from quorate.language.source.scopes import closure_values, nonlocal_value, resolve_imports
 from quorate.language.transform.generated_functions import generated_tree
 
 _QUORATE_DIR = f"{Path(__file__).parents[1]}{os.sep}"
@@ -230,7 +231,12 @@ def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
 
     Unlike `CallGraph`, this parses nothing, and also follows the functions in the user's classes and containers.
     """
-    functions: list[FunctionType] = []
+    functions = filter(_may_run_in_step, named_objects(model, roots))
+    return sorted(functions, key=lambda function: (function.__code__.co_filename, function.__code__.co_firstlineno))
+
+
+def named_objects(model: Any, roots: Iterable[Any]) -> list[Any]:
+    """Return the `named_functions`, and all objects that they name. This runs the `lazy` imports among those."""
     seen: dict[int, Any] = {}
     names: set[str] = set()
     # The attributes of the objects found so far, until some function uses their name.
@@ -246,21 +252,31 @@ def named_functions(model: Any, roots: Iterable[Any]) -> list[FunctionType]:
             continue
         seen[id(value)] = value
         pending += _referents(value)
+        # While a module loads, an import of a cycle may fail. If it fails later too, the step reports the error.
+        with suppress(Exception):
+            if isinstance(value, ModuleType) and not is_library_module(value):
+                resolve_imports(vars(value), vars(value))
+            elif _may_run_in_step(value):
+                resolve_imports(value.__globals__, referenced_names(value.__code__))
         if not isinstance(value, FunctionType):
             for name, item in user_attributes(value):
                 is_used = name in names or (name.startswith("__") and not isinstance(value, ModuleType))
                 (pending if is_used else unused[name]).append(item)
             pending += member_functions(value)
-        # A class keeps its annotations in a function, which no step runs.
-        elif not is_library_function(value) and value.__name__ != "__annotate__":
-            functions.append(value)
+        elif _may_run_in_step(value):
             used = referenced_names(value.__code__)
             pending += [*closure_values(value).values(), *(value.__defaults__ or ())]
+            pending += (value.__kwdefaults__ or {}).values()
             pending += [value.__globals__[name] for name in used if name in value.__globals__]
             for name in used - names:
                 pending += [*unused.pop(name, ()), *data_members(model, name)]
             names |= used
-    return sorted(functions, key=lambda function: (function.__code__.co_filename, function.__code__.co_firstlineno))
+    return list(seen.values())
+
+
+def _may_run_in_step(value: Any) -> TypeGuard[FunctionType]:
+    # A class keeps its annotations in a function, which no step runs.
+    return isinstance(value, FunctionType) and not is_library_function(value) and value.__name__ != "__annotate__"
 
 
 def is_library_function(function: FunctionType) -> bool:
