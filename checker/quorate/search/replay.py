@@ -12,7 +12,7 @@ from itertools import pairwise
 from typing import assert_never
 
 from quorate.codegen.kernel import Kernel
-from quorate.data.errors import BUG_REPORT_HINT, Diagnostic, InternalError, LoadError
+from quorate.data.errors import BUG_REPORT_HINT, Diagnostic, InternalError, LoadError, Span
 from quorate.data.property_kinds import TraceKind, state_count
 from quorate.data.trace import Fault, Trace
 from quorate.execution.conditions import ConditionError, condition_holds, find_condition_fault, violated_constraint
@@ -70,6 +70,13 @@ def _find_step(
     if (step := find_step_between(model, old, new, name)) is not None:
         return step
     raise TraceReplayer.mismatch("the kernel takes a step that is not possible in Python")
+
+
+def none_in_extremum(name: str, span: Span) -> LoadError:
+    """Return the refusal of a `min` or `max` that fails in the IR, where Python compares no None."""
+    message = "min and max cannot take None, even if it is the only value or ties with another None"
+    hint = "skip such elements, or replace None with a number, as in -1 if x is None else x"
+    return LoadError(f"{name} cannot be checked", diagnostics=(Diagnostic("Q305", message, span, hint),))
 
 
 class TraceReplayer:
@@ -157,10 +164,7 @@ class TraceReplayer:
             message = "integer overflow: a value here exceeds 2**61, the limit of Quorate's compiled kernel"
             fault = Fault("overflow", message, name, {}, site.span)
         if fault is None and site.in_extremum:
-            message = "min and max cannot take None, even if it is the only value or ties with another None"
-            hint = "skip such elements, or replace None with a number, as in -1 if x is None else x"
-            diagnostic = Diagnostic("Q305", message, site.span, hint)
-            raise LoadError(f"{name} cannot be checked", diagnostics=(diagnostic,))
+            raise none_in_extremum(name, site.span)
         if fault is None:
             raise self.mismatch("a runtime error occurs in the kernel, but not in Python")
         return self.build_trace("fault", None, path, fault)
