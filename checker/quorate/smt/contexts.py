@@ -5,6 +5,7 @@ from __future__ import annotations
 import z3
 
 from quorate.host.memory_errors import require_memory
+from quorate.smt.turns import allow_concurrent_release
 
 CONTEXT_BYTES = 24 << 20
 """An upper bound on the memory of an empty context."""
@@ -13,4 +14,5 @@ CONTEXT_BYTES = 24 << 20
 def new_z3_context() -> z3.Context:
     """Return a new context. Raises MemoryError if it does not fit the memory limit of the process."""
     require_memory(CONTEXT_BYTES)
-    return z3.Context()
+    allow_concurrent_release(context := z3.Context())
+    return context

@@ -26,10 +26,12 @@ from quorate.data.errors import LoadError, NothingCheckedError, UsageError
 from quorate.host.interrupt import DeferredInterrupt, stop_signal
 from quorate.host.processes import default_workers
 from quorate.language.loading.snapshot import SourceSnapshot
+from quorate.smt.turns import taking_turns
 
 MAX_LOADS = 3
 
 
+@taking_turns()
 def run_suite(
     path: str | Path | Sequence[str | Path] = (),
     *,
