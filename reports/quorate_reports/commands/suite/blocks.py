@@ -39,7 +39,7 @@ def _needs_no_row(item: PropertyEvidence) -> bool:
 def _coverage(item: PropertyEvidence) -> Hashable:
     """Return the facts that a block states once for all its properties."""
     searches = frozenset(frozenset(values.items()) for values in item.completed_searches)
-    return item.describe_proofs(), tuple(item.narrower_options), searches, bool(item.searched)
+    return item.describe_proofs(), searches, bool(item.searched)
 
 
 def summary_block(
@@ -47,7 +47,7 @@ def summary_block(
 ) -> SummaryBlock:
     """Return the block of the model `label`, with the phrases of its largest searches and its `omitted` topics."""
     subject, titles = _subject_and_titles(label, own)
-    entries = [("proved", own[0].describe_proofs(own[0].narrower_options).removeprefix("proved "))]
+    entries = [("proved", own[0].describe_proofs().removeprefix("proved "))]
     entries += [("" if number else "searched", phrase.removeprefix("on ")) for number, phrase in enumerate(searched)]
     entries += [("assumes", "; ".join(_assumptions(own, titles))), ("unchecked", ", ".join(omitted))]
     shown = tuple((name, printable(text)) for name, text in entries if text)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from quorate.analyses.suite.checks import SuiteCheck
@@ -151,12 +151,15 @@ class PropertyEvidence:
                     return f"{conjunction} {doc}"
         return ""
 
-    def describe_proofs(self, defaults: Sequence[str] = ()) -> str:
-        """Describe the scope of the proofs. `defaults` are options to name although they have their default values."""
+    def describe_proofs(self) -> str:
+        """Describe the scope of the proofs, for every format of the summary."""
         integers = self._proofs[0].integers
         if not integers.free:
-            words = [describe_configurations([scope.fixed for scope in self._proofs], self.model)]
+            implied = {name: value for name, value in self.model.defaults.items() if name not in self._narrower_options}
+            model = replace(self.model, defaults=implied)
+            words = [describe_configurations([scope.fixed for scope in self._proofs], model)]
         else:
+            defaults = [f"{name}={self.model.defaults[name]}" for name in self._narrower_options]
             words = [_describe_any_size(integers) if integers.is_any_size else format_full_scope(integers)]
             options = self._options if len(self._options) <= MAX_OPTIONS_WIDTH else ""
             settings = ["" if self._condition else options, f"with {join_names(defaults)}" if defaults else ""]
@@ -171,16 +174,16 @@ class PropertyEvidence:
         caveats = format_proof_caveats(failures, is_bounded=any(scope.bounds for scope in self._proofs))
         return " ".join(filter(None, ["proved only" if is_weaker else "proved", *words])) + caveats
 
-    @property
-    def narrower_options(self) -> list[str]:
-        """The defaults that `describe_proofs` implies, for the parameters that have a searched but unproved value."""
+    @cached_property
+    def _narrower_options(self) -> list[str]:
+        """The parameters whose default a proof must name, because another value is searched but not proved."""
         options = []
         for name, default in self.model.defaults.items():
             proved = {scope.fixed.get(name) for scope in self._proofs}
             searched = {values.get(name) for values in self.completed_searches}
             is_implied = not self._options or proved == {default}
             if is_implied and searched - proved:
-                options.append(f"{name}={default}")
+                options.append(name)
         return options
 
     def _free_limits(self) -> list[str]:

@@ -36,8 +36,8 @@ def format_junit(report: SuiteReport) -> str:
         lines.append(f'    <testcase classname="baseline" name={_xml_attr(loss.check)}>')
         lines.append(f"      <failure message={_xml_attr(str(loss))}/>")
         lines.append("    </testcase>")
-    if comparison := "\n".join(_comparison_lines(report)):
-        lines.append(f"    <system-out>{escape(_xml_safe(comparison))}</system-out>")
+    if output := "\n".join([*_comparison_lines(report), *report.summary.lines()]):
+        lines.append(f"    <system-out>{escape(_xml_safe(output))}</system-out>")
     return "\n".join([*lines, "  </testsuite>", "</testsuites>"])
 
 

@@ -152,6 +152,7 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
         "suite": report.result.name,
         "exit_code": int(report.result.exit_code),
         "answer": report.result.answer.value,
+        "summary": report.summary.lines(),
         "seconds": report.result.seconds,
         "checks": [_outcome_to_data(outcome) for outcome in report.outcomes],
         "stale": list(report.result.stale),

@@ -54,6 +54,11 @@ class RunSummary:
     """For each model, the limits that no parameter changes, which apply to all its rows."""
     blocks: tuple[SummaryBlock, ...] = ()
 
+    def lines(self) -> list[str]:
+        """Return the rows, the limits and the remarks as plain text."""
+        rows = [f"{row.title}: {row.verdict}{f' ({row.assumptions})' if row.premises else ''}" for row in self.rows]
+        return [*rows, *self.limit_lines(), *self.remarks]
+
     def limit_lines(self, width: int | None = None) -> list[str]:
         """Return a line for each group of models with the same limits. A `width` cuts it as `format_limits` does."""
         models: dict[tuple[ScopeLimit, ...], list[str]] = {}

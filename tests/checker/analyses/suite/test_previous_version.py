@@ -226,7 +226,7 @@ def test_junit_tells_failures_from_skipped_checks_and_errors(quorate):
     Path("bad.py").write_text("\n(")
     Path("quorate.toml").write_text(f'{SUITE}{SUITE}{proof}\n[[check]]\nmodel = "bad.py"\n')
     [suite] = ElementTree.fromstring(quorate("test", "--format", "junit", "--workers", "1").out)
-    assert [case[0].tag for case in suite] == ["failure", "skipped", "error"]
+    assert [case[0].tag for case in suite.iter("testcase")] == ["failure", "skipped", "error"]
     assert [suite.get(total) for total in ("failures", "skipped", "errors")] == ["1", "1", "1"]
     assert "▲ new step" in suite[0][0].text
     assert "::error file=specs/bad.py,line=2," in quorate("test", "--format", "github", "--only", "bad*").out
