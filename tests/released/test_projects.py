@@ -26,7 +26,22 @@ TYPED = [(release, line) for release in RELEASES for line in ANSWERS["commands"]
 REPLAY_STRINGS = {"double_click": "0:4", "two_threads": "t1@races.py:33.1x1"}
 """The schedules that release 1.0.0 reported for the failing tests of its `races.py`."""
 NO_LOSS = ("Network(Update)", "Network(Update, loss=False)")
-UPGRADE_STEPS = {"1.5.0": {"votes.py": NO_LOSS, "narrowed/votes.py": NO_LOSS}, "1.6.0": {"rumors.py": NO_LOSS}}
+LEMMA_FOR_ASSERT = (
+    "    def busy_worker(self):\n        for",
+    """\
+    def busy_have_worked(self):
+        return all(self.status[w].has_worked for w in self.Worker if self.status[w].phase == "busy")
+
+    lemmas = [invariant(busy_have_worked)]
+
+    def busy_worker(self):
+        for""",
+)
+UPGRADE_STEPS = {
+    "1.3.0": {"workers.py": LEMMA_FOR_ASSERT, "weakened/workers.py": LEMMA_FOR_ASSERT},
+    "1.5.0": {"votes.py": NO_LOSS, "narrowed/votes.py": NO_LOSS},
+    "1.6.0": {"rumors.py": NO_LOSS},
+}
 """The edits that the changelog prescribes for models whose recorded verdict has been corrected since."""
 CORRECTED = {
     # The only invariant of mail.py repeats the capacity of its network, so that check is vacuous.

@@ -14,11 +14,12 @@ from quorate.data.proof_scope import ProofScope
 from quorate.data.property_kinds import PropertyKind
 from quorate.data.reasons import parameterized
 from quorate.data.reasons.parameterized import InferenceFailure, ProofGap
+from quorate.data.reasons.unproved import SkippedUndecided
 from quorate.data.renderer_hook import Renderable
 from quorate.data.results import FoundLemma, PropertyResult, PropertyResults
 from quorate.data.trace import Data
 from quorate.data.validation import Mistranslation, ValidationCoverage
-from quorate.data.verdict import Proof, Verdict, exit_code
+from quorate.data.verdict import Inconclusive, Proof, Verdict, exit_code
 
 
 @dataclass(frozen=True)
@@ -41,7 +42,8 @@ class ProofBound:
 class PossibleFailure:
     """A failure of an action that a proof does not exclude. `kind` is as in `Fault`, or "unknown". `variable` names a
     collection whose capacity the proof does not encode. `in_history` is true if a history update is what may fail.
-    `is_at_limit` is true if z3 gave up at its limit on a failure of this action."""
+    `is_at_limit` is true if z3 gave up at its limit on a failure of this action. `may_be_assert` is true if the
+    failure may be that of an `assert` that the model's author wrote."""
 
     action: str
     kind: str
@@ -49,6 +51,7 @@ class PossibleFailure:
     variable: str | None = None
     in_history: bool = False
     is_at_limit: bool = field(default=False, compare=False)
+    may_be_assert: bool = field(default=False, compare=False)
 
 
 @dataclass(frozen=True)
@@ -128,6 +131,12 @@ class ProofResult(Renderable):
     def missing(self) -> tuple[str, ...]:
         """Descriptions of the parameterized proof obligations that z3 did not prove."""
         return tuple(map(parameterized.describe_proof_gap, self.gaps))
+
+    @property
+    def undecided(self) -> tuple[str, ...]:
+        """The skipped properties that no search has decided, if they alone keep the proof from passing."""
+        why = self.verdict.why if isinstance(self.verdict, Inconclusive) else None
+        return why.names if isinstance(why, SkippedUndecided) else ()
 
     @property
     def uncompared(self) -> tuple[str, ...]:

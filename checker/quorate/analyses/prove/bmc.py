@@ -14,7 +14,8 @@ from multiprocessing.connection import Connection
 from typing import Any
 
 from quorate.analyses.prove.assumptions import unchecked_assumptions
-from quorate.analyses.prove.cti import replay_trace
+from quorate.analyses.prove.cti import refuse_none_in_extremum, replay_trace
+from quorate.analyses.prove.goals import usable_hypotheses
 from quorate.analyses.prove.induction import Prover
 from quorate.analyses.prove.queries import unknown_reason
 from quorate.analyses.prove.workers import InProcessPool
@@ -40,6 +41,7 @@ from quorate.language.model import Model, as_model_instance
 from quorate.language.properties.base import Property
 from quorate.search.replay import find_step_fault
 from quorate.smt.terms import BoolTerm, and_, not_, or_
+from quorate.smt.turns import taking_turns
 
 POLL_SECONDS = 0.1
 GRACE_SECONDS = 1.0
@@ -48,6 +50,7 @@ GRACE_SECONDS = 1.0
 QUERY_SECONDS, PROVING_SECONDS = 5.0, 60.0
 
 
+@taking_turns()
 def bounded_check(
     model: Model | type[Model],
     *,
@@ -169,9 +172,10 @@ class _BmcUnroller:
     def __init__(self, model: Model, goals: Sequence[Property], seconds: float | None) -> None:
         self.model, self.goals, self.seconds = model, goals, seconds
         self.deadline = Deadline(seconds)
+        build = ModelBuild(model)
         invariants = [prop for prop in model._meta.model_properties() if prop.kind == "invariant"]
-        props = list(dict.fromkeys([*goals, *invariants, *usable_lemmas(model)]))
-        prover = Prover(ModelBuild(model), props, QUERY_SECONDS, self.deadline, lambda line: None, minimize_core=False)
+        props = usable_hypotheses(build, list(dict.fromkeys([*goals, *invariants, *usable_lemmas(model)])), goals)
+        prover = Prover(build, props, QUERY_SECONDS, self.deadline, lambda line: None, minimize_core=False)
         self.queries = prover.make_solver()
         prover.stopped = self.deadline.within(PROVING_SECONDS)
         prover.run(InProcessPool(self.queries), (n for n in prover.indices if props[n].kind == "invariant"), 1)
@@ -262,6 +266,7 @@ class _BmcUnroller:
         """Return the trace through `states`, after confirming natively that `action` fails in the last one."""
         fault = find_step_fault(self.model, action, self.model._interpreter.state_from_data(dict(states[-1])))
         if fault is None:
+            refuse_none_in_extremum(self.model, action)
             raise InternalError("z3 found a failing step that succeeds in native Python", hint=BUG_REPORT_HINT)
         trace = replay_trace(self.model, Property("invariant", _always_false), None, states)
         return dataclasses.replace(trace, kind="fault", property=None, fault=fault, reasons=(), decided_by=())

@@ -6,6 +6,9 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
+from quorate.compiler import ir
+from quorate.compiler.build import ModelBuild
+from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.data.trace import Trace
 from quorate.data.verdict import Induction
@@ -16,6 +19,7 @@ from quorate.execution.state_estimation import find_step_between
 from quorate.execution.trace_building.participants import Participants
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
+from quorate.search.replay import none_in_extremum
 
 if TYPE_CHECKING:
     from quorate.analyses.prove.reachability import ReachableSet
@@ -35,10 +39,21 @@ def replay_trace(model: Model, prop: Property, action: str | None, states: Seque
         run = run.extended(step)
     views = [model._interpreter.at(state) for state in run.states[-2 if prop.is_step_invariant else -1 :]]
     if holds_natively(prop, *views) != (prop.kind == "reachable"):
+        refuse_none_in_extremum(model, prop.name, [prop])
         raise InternalError(f"native Python and z3 disagree on {prop.name} in the last state", hint=BUG_REPORT_HINT)
     reason = None if prop.kind == "reachable" else explain_property(prop, *views)
     kind = "induction" if action is not None else prop.kind
     return Participants(model).trace(kind, prop.name, run, reason=reason)
+
+
+def refuse_none_in_extremum(model: Model, name: str, properties: Sequence[Property] = ()) -> None:
+    """Raise the LoadError of a search if None in `min` or `max` may explain a failure that only z3 sees in the action
+    or property `name`."""
+    system = ModelBuild(model).system(properties)
+    actions = [action for action in system.actions if action.name == name]
+    for node in walk_ir((*actions, *system.properties, *system.constraints)):
+        if isinstance(node, ir.Convert) and system.sites[node.site].in_extremum:
+            raise none_in_extremum(name, system.sites[node.site].span)
 
 
 def holds_natively(prop: Property, *views: Any) -> bool:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -15,7 +14,7 @@ from quorate.analyses.prove.reachability import StateSpaceCache, is_coverable
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.proof_results import PossibleFailure, ProofResult
-from quorate.data.reasons.unproved import StepMayFail
+from quorate.data.reasons.unproved import AssertMayFail, StepMayFail
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive, Violated
 from quorate.host.deadline import Deadline
@@ -48,13 +47,29 @@ def require_no_failure(result: ProofResult, build: ModelBuild, deadline: Deadlin
             break
         limits = Limits(MAX_CONFIRMING_STATES, None, seconds, default_memory_limit())
         options = SearchOptions(limits, deadline.interrupted, symmetry=True, with_advice=False)
-        with suppress(LoadError), engine(searched, (), options) as run:
+        try:
+            run = engine(searched, (), options)
+        except LoadError:
+            # z3 can handle some models whose states cannot be packed.
+            continue
+        with run:
             verdict = run.result().verdict
-            if isinstance(verdict, Violated):
-                return replace(step_failure_result(result.properties, build, verdict.trace), skipped=result.skipped)
-            if not isinstance(verdict, Inconclusive):
-                return result
+        if isinstance(verdict, Violated):
+            return replace(step_failure_result(result.properties, build, verdict.trace), skipped=result.skipped)
+        if not isinstance(verdict, Inconclusive):
+            return result
     return replace(result, verdict=Inconclusive(StepMayFail()))
+
+
+def require_proved_asserts(result: ProofResult) -> ProofResult:
+    """Withdraw a pass that covers sizes for which an `assert` is not proved. A search decides only one size."""
+    proofs = [item.proof for item in result.properties if item.proof is not None and item.proof.scope.free]
+    # One proof that excludes the failure serves all proofs with the same scope.
+    excluded = {proof.scope for proof in proofs if {"assert", "unknown"}.isdisjoint(proof.possible_failures)}
+    is_open = any(proof.scope not in excluded for proof in proofs)
+    if result and is_open and any(failure.may_be_assert for failure in result.possible_failures):
+        return replace(result, verdict=Inconclusive(AssertMayFail()))
+    return result
 
 
 def _confirming_engines(build: ModelBuild) -> Iterator[type[CoverRun | Exploration]]:

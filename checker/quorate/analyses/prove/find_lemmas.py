@@ -11,20 +11,22 @@ from pathlib import Path
 from quorate.analyses.prove.goals import skipped_properties
 from quorate.analyses.prove.lemmas.inference import LemmaInference
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
+from quorate.analyses.prove.options import ProofOptions
 from quorate.analyses.prove.parameterized.parametric_model import node_count_parameters
-from quorate.analyses.prove.prove import prove
+from quorate.analyses.prove.prove import conclude, prove
 from quorate.analyses.prove.reachability import StateSpaceCache
-from quorate.analyses.prove.skipped import search_skipped, with_failed_properties
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import NothingCheckedError
 from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.parameterized import InferenceFailure, LemmasUnconfirmed, describe_failure
+from quorate.data.reasons.unproved import AssertMayFail
 from quorate.data.results import FoundLemma
-from quorate.data.verdict import Proved
+from quorate.data.verdict import Inconclusive, Proved
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import stop_signal
 from quorate.language.loading.property_selection import select_properties
 from quorate.language.model import Model
+from quorate.smt.turns import taking_turns
 
 DEFAULT_SECONDS = 600.0
 """The default time limit, and the least work budget."""
@@ -57,6 +59,7 @@ class LemmaSearch:
         return "" if self.why is None else describe_failure(self.why)
 
 
+@taking_turns()
 def find_lemmas(
     model: Model | type[Model] | ModelBuild,
     *,
@@ -96,10 +99,10 @@ def find_lemmas(
             build, properties=names, lemmas=inference.lemmas, without=others, for_any=for_any, max_time=remaining,
             explore_time=1.0, diagnosis_time=0, generalize=False, interrupted=stopped,
         )  # fmt: skip
-        found = isinstance(proof.verdict, Proved)
+        found = isinstance(proof.verdict, Proved) or proof.verdict == Inconclusive(AssertMayFail())
         proof = dataclasses.replace(proof, skipped=skipped_properties(build.model, properties))
         if found:
-            proof = with_failed_properties(proof, search_skipped(proof, build, effort.deadline), build)
+            proof = conclude(proof, build, effort.deadline, ProofOptions(max_time=max_time))
     # If every goal is proved, the verdict has a cause that no lemma search can explain.
     is_final = all(isinstance(item.verdict, Proved) for item in proof.properties)
     has_failure = any(result.kind == "fault" for result in proof.properties)

@@ -57,6 +57,18 @@ def select_goals(
     )
 
 
+def usable_hypotheses(build: ModelBuild, candidates: Sequence[Property], goals: Sequence[Property]) -> list[Property]:
+    """Omit the model's properties that are no goals and do not compile, since the user has not asked for them."""
+    usable = list(candidates)
+    for prop in candidates:
+        if prop not in goals and prop in build.model._meta.model_properties():
+            try:
+                build.system([prop])
+            except LoadError:
+                usable.remove(prop)
+    return usable
+
+
 def with_cached_lemmas(selection: GoalSelection, build: ModelBuild, *, infers_lemmas: bool) -> GoalSelection:
     """Add the lemmas that an earlier proof of the same goals inferred, if this proof may infer lemmas too."""
     if not selection.is_cacheable:

@@ -12,8 +12,9 @@ from quorate.analyses.suite.outcome import CheckOutcome, build_outcome
 from quorate.compiler.build import ModelBuild
 from quorate.data.nouns import pluralize
 from quorate.data.proof_results import ProofResult
+from quorate.data.reasons.unproved import AssertMayFail
 from quorate.data.trace import violation_name
-from quorate.data.verdict import Vacuous, Violated
+from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.language.inspection.scope_limits import instance_scope
 from quorate.language.model import Model
 
@@ -74,7 +75,7 @@ def run_proof(
 def _failure_at_other_values(result: ProofResult, model: Model, omitted: Sequence[str]) -> str | None:
     """Describe a proof's failure if generalizing over the `omitted` parameters may be its cause."""
     match result.verdict:
-        case Vacuous(reason):
+        case Vacuous(reason) | Inconclusive(reason, why=AssertMayFail()):
             return reason
         case Violated(trace) if any(
             trace.parameters.get(name) != model._meta.parameter_values.get(name) for name in omitted

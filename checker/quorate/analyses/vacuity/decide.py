@@ -109,7 +109,7 @@ def _decide_with_z3(condition: CompiledInvariant) -> bool | None:
         states = [symbolic_state(condition.model, system, f"s{n}_", only=variables) for n in range(_arity(condition))]
         holds, faults = encode(system, condition.compiled, [states[-1].values, states[0].values])
         solver = z3.SolverFor("QF_FD")
-        solver.set("rlimit", Z3_RESOURCE_LIMIT)
+        solver.set(rlimit=Z3_RESOURCE_LIMIT, ctrl_c=False)
         solver.add(
             *(to_z3_bool(state.well_typed) for state in states),
             to_z3_bool(or_(not_(holds), *(fails for _, fails in faults))),

@@ -91,6 +91,17 @@ class StepMayFail(Fieldless):
     """A proof's assumption that no step fails, which no finished search has confirmed at the given parameters."""
 
 
+class AssertMayFail(Fieldless):
+    """A written `assert` that is not proved for all the parameter values that the other proofs cover."""
+
+
+@dataclass(frozen=True)
+class SkippedUndecided:
+    """The skipped properties that no search has decided."""
+
+    names: tuple[str, ...]
+
+
 class HistoryMayFail(Fieldless):
     """A possible runtime error in a history update, which would hide executions from the induction."""
 
@@ -144,6 +155,8 @@ UnprovedReason = (
     | BaseCaseFails
     | ReachableFailure
     | StepMayFail
+    | AssertMayFail
+    | SkippedUndecided
     | HistoryMayFail
     | NotInductive
     | ProvedForInstance
@@ -194,6 +207,11 @@ def describe_reason(reason: UnprovedReason) -> str:
                 "the proof assumes that no step fails, and no search could confirm that at these parameters; "
                 "add a lemma that excludes the failure, or use smaller parameters"
             )
+        case AssertMayFail():
+            return "an assert may fail at other sizes; add a lemma that implies it, or fix the sizes with -p"
+        case SkippedUndecided(names):
+            advice = "search further with `quorate check`, or name the properties to prove with `--only`"
+            return f"a short search did not decide {join_names(names)}; {advice}"
         case HistoryMayFail():
             return "inductive, but a proof with history variables must also show that no history update fails"
         case NotInductive(action):

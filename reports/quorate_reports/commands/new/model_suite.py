@@ -90,8 +90,10 @@ class SuiteDraft:
         if not goals or self.interrupted():
             return
         result = quorate.prove(self.model, diagnosis_time=0, interrupted=self.interrupted)
-        if result.exit_code == Exit.HOLDS and result.unbounded:
-            yield self._check_table("proof", dict.fromkeys(result.unbounded, "any")) + '\nengine = "prove"'
+        # The searches decide the properties that the proof leaves open, so its check names the others.
+        only = f"\nproperties = {json.dumps(goals, ensure_ascii=False)}" if result.undecided else ""
+        if (result or only) and result.unbounded:
+            yield self._check_table("proof", dict.fromkeys(result.unbounded, "any")) + f'\nengine = "prove"{only}'
         elif not self.interrupted():
             self.report(f"there is no proof for any size yet: {shell.join_command(['quorate', 'prove', self.spec])}")
 

@@ -73,7 +73,7 @@ class ProveOptions:
     diagram.
 
     Liveness properties are proved under the model's fairness. They get a brief attempt, unless --only names them. A
-    property that is skipped gets a short search, and changes the exit code only if it fails there.
+    property that is skipped gets a short search, and the exit code is 20 unless that search decides it.
 
     Exit code: 0 proved, 10 vacuous, 12 violated, 13 liveness, 14 assertion, 20 not proved, 75 runtime error in
     the model, 150 load error, 151 bad parameter, 2 usage, 255 internal.

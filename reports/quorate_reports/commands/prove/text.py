@@ -21,7 +21,6 @@ from quorate.data.reasons.parameterized import (
     describe_failure,
     describe_proof_gap,
 )
-from quorate.data.reasons.unproved import StepMayFail
 from quorate.data.reasons.vacuous import NeverReached, PremiseNeverTrue
 from quorate.data.results import PropertyResult, PropertyResults
 from quorate.data.verdict import (
@@ -186,12 +185,10 @@ def proof_headline(result: ProofResult) -> str:
     match result.verdict:
         case Violated(trace):
             return trace_headline(trace)
-        case Inconclusive(reason, why=StepMayFail()):
-            return f"Not proved: {reason}"
         case Inconclusive(reason):
             unproved = [printable(item.name) for item in result.properties if not isinstance(item.verdict, Proved)]
             if not unproved:
-                return printable(reason[:1].upper() + reason[1:] if result.scope.capped else reason)
+                return printable(f"Not proved: {reason}")
             ratio = f", {len(unproved)} of {len(result.properties)}" if len(unproved) < len(result.properties) else ""
             return f"Not proved{ratio}: {join_names(unproved)}"
         case Vacuous(reason, why=NeverReached() | PremiseNeverTrue()):

@@ -135,7 +135,7 @@ class BagOverflows(Lock):
 class FailsWithMany(Lock):
     @action
     def audit(self):
-        assert self.workers < 20
+        require(1 // (20 - self.workers) >= 0)
 
 
 def proved(model, **options):
@@ -224,9 +224,9 @@ def test_runtime_error_at_fixed_size_is_a_violation():
 @pytest.mark.slow
 def test_unconfirmed_runtime_error_qualifies_verdict():
     result = proved(FailsWithMany, for_any=["workers"]).assert_proved()
-    assert [(failure.action, failure.kind) for failure in result.possible_failures] == [("audit", "assert")]
+    assert [(failure.action, failure.kind) for failure in result.possible_failures] == [("audit", "division")]
     assert "alone is proved for any number of workers, assuming no step fails" in str(result)
-    assert proof_result_to_data(result, reproduce="")["properties"][0]["proof"]["possible_failures"] == ["assert"]
+    assert proof_result_to_data(result, reproduce="")["properties"][0]["proof"]["possible_failures"] == ["division"]
 
 
 @pytest.mark.slow

@@ -5,6 +5,7 @@ no step fails after a search of 200,000 states. Each expected verdict follows fr
 """
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -247,23 +248,28 @@ def test_an_assertion_that_fails_late_is_a_violation(quorate):
     assert len(result.verdict.trace) == 40
 
 
+def dividing(source):
+    """Replace the assertion with a division by zero in the same steps, which a proof may assume not to happen."""
+    return re.sub(r"assert (.*) < 40", r"require(1 // (40 - (\1)) >= 0)", source)
+
+
 @pytest.mark.parametrize(("max_states", "code"), [(100, Exit.INCONCLUSIVE), (1_000_000, Exit.HOLDS)])
 def test_an_assumption_that_no_step_fails_needs_a_finished_search(quorate, monkeypatch, max_states, code):
-    """With top=3 there are 10**3 states, in which the assertion holds. It fails only from top=40 on."""
+    """With top=3 there are 10**3 states, in which no step fails. One fails only from top=40 on."""
     monkeypatch.setattr(failure_search, "MAX_CONFIRMING_STATES", max_states)
-    Path("sequencer.py").write_text(SEQUENCER.replace("Param(64,", "Param(3,"))
+    Path("sequencer.py").write_text(dividing(SEQUENCER).replace("Param(64,", "Param(3,"))
     Path("quorate.toml").write_text('[[check]]\nmodel = "sequencer.py"\nengine = "prove"\n')
     report = json.loads(quorate("prove", "sequencer.py", "--format", "json").out)
-    assert (report["exit_code"], [failure["kind"] for failure in report["possible_failures"]]) == (code, ["assert"])
+    assert (report["exit_code"], [failure["kind"] for failure in report["possible_failures"]]) == (code, ["division"])
     assert quorate("test", "--workers", 1).code == code
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("top", "code"), [(30, Exit.HOLDS), (40, Exit.ASSERTION)])
+@pytest.mark.parametrize(("top", "code"), [(30, Exit.HOLDS), (40, Exit.MODEL_FAULT)])
 def test_covering_decides_whether_a_step_fails(monkeypatch, top, code):
     """The exact search would list every subset of the acknowledgments."""
     monkeypatch.setattr(failure_search, "MAX_CONFIRMING_STATES", 50_000)
-    Path("window.py").write_text(WINDOW.replace("Param(64,", f"Param({top},"))
+    Path("window.py").write_text(dividing(WINDOW).replace("Param(64,", f"Param({top},"))
     assert prove(find_model("window.py")).exit_code == code
 
 

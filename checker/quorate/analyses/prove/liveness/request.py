@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from quorate.analyses.prove.goals import usable_hypotheses
 from quorate.analyses.prove.lemmas.work_budget import WorkBudget
 from quorate.analyses.prove.liveness.attempt import LivenessProver, ProofWithdrawn
 from quorate.analyses.prove.liveness.claims import LivenessClaim, declared_claims
@@ -131,7 +132,7 @@ def _usable_invariants(request: LivenessRequest, lemmas: Sequence[Property] | No
             raise ParameterError(f"{type(model).__name__} has no lemma {name}", hint=hint)
     return [
         prop
-        for prop in invariants
+        for prop in usable_hypotheses(request.build, invariants, ())
         if prop.name not in request.without and not (model._has_history and reads_history(type(model), prop.functions))
     ]
 

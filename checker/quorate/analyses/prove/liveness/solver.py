@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import signal
 import time
 from collections.abc import Mapping, Sequence
 
@@ -17,7 +16,6 @@ from quorate.analyses.prove.queries import Query, QueryAnswer
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.ir_walk import walk_ir
-from quorate.data.reasons.inconclusive import Interrupted
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.properties.ltl import Predicate
@@ -115,23 +113,20 @@ class LivenessSolver(ParameterizedSolver):
         start = time.perf_counter()
         answer = self._refute(list(claims), facts, query, start, share=share)
         answer = self._retry_with_counts(answer, claims, facts, query, start, share)
-        self._charge_query(answer, used_before)
+        self._charge_query(used_before)
         return frozenset(answer.core) if answer.status == "yes" else None
 
     def answer(self, query: Query) -> QueryAnswer:
         used_before = self.rlimit_used
         answer = super().answer(query)
-        self._charge_query(answer, used_before)
+        self._charge_query(used_before)
         return answer
 
     def charge_encoding(self, code: object) -> None:
         """Charge the budget for encoding a part of the IR once."""
         self.budget.spend(sum(1 for _ in walk_ir(code)), NODE_RATE)
 
-    def _charge_query(self, answer: QueryAnswer, used_before: int) -> None:
-        if isinstance(answer.why, Interrupted):
-            # z3 swallowed the SIGINT, so raise it again.
-            signal.raise_signal(signal.SIGINT)
+    def _charge_query(self, used_before: int) -> None:
         self.budget.spend(1, QUERY_RATE)
         self.budget.spend(self.rlimit_used - used_before, QUANTIFIED_RATE)
 

@@ -126,7 +126,7 @@ def is_satisfiable(formulas: Sequence[BoolTerm]) -> bool:
 def _solve(formulas: Sequence[BoolTerm]) -> z3.CheckSatResult:
     context = new_z3_context()
     solver = z3.Solver(ctx=context)
-    solver.set("rlimit", ARITHMETIC_RLIMIT)
+    solver.set(rlimit=ARITHMETIC_RLIMIT, ctrl_c=False)
     asserted = [to_z3_bool(formula).translate(context) for formula in formulas]
     solver.add(*asserted)
     status = solver.check()
