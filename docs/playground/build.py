@@ -70,7 +70,7 @@ PROVER = ("analyses/prove/", "smt/")
 """The folders of `quorate` that are downloaded with z3, before the first proof."""
 IMPORTED_BY_CHECK = (
     *(f"analyses/prove/{name}.py" for name in ("__init__", "background_prover", "proof_cache")),
-    *(f"smt/{name}.py" for name in ("__init__", "cache_key")),
+    *(f"smt/{name}.py" for name in ("__init__", "cache_key", "turns")),
 )
 
 

@@ -24,7 +24,7 @@ from quorate import (
     within,
 )
 from quorate.data.verdict import HoldsWithinBounds, Inconclusive
-from quorate.execution.rerun_outcome import Still
+from quorate.execution.rerun_outcome import Blocked, Gone, Still
 
 pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
@@ -107,7 +107,25 @@ class JumpsAtTheBound(Jumps):
     implements = refines(CountsToABound, Jumps.as_counter)
 
 
-@pytest.mark.parametrize("model", [Jumps(last=20), StartsOutside(last=20), JumpsAtTheBound(last=4)])
+class CountsToAConstraint(Counts):
+    @constraint
+    def small(self):
+        return self.x <= 3
+
+
+class JumpsAtTheConstraint(Jumps):
+    implements = refines(CountsToAConstraint, Jumps.as_counter)
+
+
+@pytest.mark.parametrize("model", [JumpsAtTheBound, JumpsAtTheConstraint])
+def test_the_bound_of_a_specification_excuses_only_its_own_steps(model):
+    trace = check(model, properties=["implements"]).assert_violates("implements").trace
+    assert isinstance(rerun(model(), trace).outcome, Still)
+
+
+@pytest.mark.parametrize(
+    "model", [Jumps(last=20), StartsOutside(last=20), JumpsAtTheBound(last=4), JumpsAtTheConstraint(last=4)]
+)
 def test_a_step_beyond_the_types_or_bounds_of_the_specification_is_no_failure(model):
     assert isinstance(check(model, properties=["implements"]).verdict, HoldsWithinBounds)
 
@@ -129,7 +147,9 @@ class Divides(Jumps):
 
 @pytest.mark.parametrize("name", ["implements", "stays"])
 def test_an_error_in_a_dropped_state_is_reported(name):
-    assert check(Divides, properties=[name]).trace.fault is not None
+    trace = check(Divides, properties=[name]).trace
+    assert trace.fault is not None
+    assert not isinstance(rerun(Divides(), trace).outcome, Blocked | Gone)
 
 
 def test_a_formula_that_no_finite_run_refutes_ignores_dropped_states():

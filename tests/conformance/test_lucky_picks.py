@@ -26,6 +26,7 @@ from quorate import (
 )
 from quorate.data.reasons.inconclusive import NeedsLuck
 from quorate.execution.rerun_outcome import Gone, Still
+from quorate_reports.text.wording import trace_headline
 
 pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
 
@@ -94,6 +95,12 @@ def test_one_order_gives_a_deadlock(model):
     trace = check(model, properties=[], deadlock=True).trace
     assert (trace.kind, len(trace.steps)) == ("deadlock", 1)
     assert isinstance(rerun(model(), trace).outcome, Still)
+    assert trace_headline(trace) == "deadlock at the start: no action is enabled"
+
+
+def test_a_deadlock_before_the_end_of_a_scenario_ends_the_check():
+    """Regression: the search was repeated forever."""
+    assert check(Jobs, properties=[], deadlock=True, along="run, ...").verdict.name == "inconclusive"
 
 
 def test_a_step_that_changes_nothing_is_no_deadlock():

@@ -329,7 +329,8 @@ class Oracle:
         is_unknown = False
         for old, new in self.moves:
             if isinstance(new, State) and new.x not in (0, old.x) and not new.x == old.x + 1 <= draft.spec_top:
-                if not (draft.spec_has_bound and old.x >= draft.spec_top):
+                is_at_bound = draft.spec_has_bound and old.x >= draft.spec_top
+                if not is_at_bound or not (self.is_kept(new) or new.x == old.x + 1):
                     return True
                 is_unknown |= self.is_kept(new)
         if is_unknown or not draft.spec_fair:

@@ -80,9 +80,9 @@ def picking_actions(model: Model, states: Iterable[State]) -> tuple[str, ...]:
 
 
 def with_unlucky_picks(trace: Trace, model: Model, states: Iterable[State]) -> Trace:
-    """Add a note on the picks in these states, if there are any."""
+    """If these states have picks, name them in place of the `blocked` steps, whose reasons assume one fixed order."""
     actions = picking_actions(model, states)
-    return with_notes(trace, UnluckyPicks(actions)) if actions else trace
+    return with_notes(replace(trace, blocked=()), UnluckyPicks(actions)) if actions else trace
 
 
 def _steps(model: Model, state: State) -> Iterator[Runs]:

@@ -10,6 +10,7 @@ from quorate.data.reasons.trace_notes import FairnessMismatch, InitialStateMisma
 from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.lasso_evaluation import find_starved_action, steps_on_path
 from quorate.execution.state_estimation import StepPattern
+from quorate.language.actions import ignoring_bounds
 from quorate.language.model import Model
 from quorate.language.refinement import Refinement
 from quorate.language.state import State
@@ -30,7 +31,7 @@ def find_refinement_violation(
     if mapped[0] not in abstract._interpreter.initial_states():
         return InitialStateMismatch(name, tuple((key, show_value(value)) for key, value in mapped[0].items()))
     for old, new in itertools.pairwise(mapped):
-        if old != new and all(step.state != new and not step.cut for step in abstract._interpreter.transitions(old)):
+        if old != new and not has_unbounded_step(abstract, old, new):
             changes = (change for key in old for change in _changes(key, old[key], new[key]))
             return TransitionMismatch(name, tuple(changes))
     if loop is None:
@@ -38,6 +39,12 @@ def find_refinement_violation(
     taken = steps_on_path(abstract, mapped[loop:], itertools.repeat(StepPattern()))
     action = find_starved_action(abstract, mapped, loop, taken)
     return None if action is None else FairnessMismatch(name, action)
+
+
+def has_unbounded_step(model: Model, old: State, new: State) -> bool:
+    """Return True if a model has a step between two states once `within` is ignored, or if another bound hides one."""
+    with ignoring_bounds():
+        return any(step.state == new or step.cut for step in model._interpreter.transitions(old))
 
 
 def _changes(path: str, old: Any, new: Any) -> Iterator[tuple[str, str, str]]:

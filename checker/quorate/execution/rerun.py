@@ -163,7 +163,10 @@ class _Rerunner:
         """Return True for the last step of a trace whose property is also checked where a constraint ends a run."""
         recorded = self.recorded
         is_last = number + 1 == len(recorded.steps) and recorded.loop is None
-        return is_last and recorded.kind in ("induction", "temporal", "refines")
+        # A fault that names neither an action nor an invariant is in a condition of a formula, or in a mapping.
+        others = {*(action.name for action in self.model._meta.actions), *self.properties}
+        is_in_condition = recorded.fault is not None and recorded.fault.action not in others
+        return is_last and (is_in_condition or recorded.kind in ("induction", "temporal", "refines"))
 
     # -- the recorded property and initial state
 

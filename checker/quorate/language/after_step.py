@@ -88,12 +88,16 @@ def surviving_records(model: Any, variables: Iterable[str]) -> frozenset[str]:
         # The code that faults and scenarios add is not the protocol's.
         bodies = filter(None, (method_function(vars(base).get(name)) for base in model.__mro__))
         written = [body for body in bodies if not is_generated_path(body.__code__.co_filename)]
-        nodes = CallGraph(model).nodes(written[:1] if action.kind != "init" else ())
-        own = [node for function, node in nodes if function.__name__ not in methods]
-        records -= set(map(written_variable, own))
-        read |= {node.attr for node in own if isinstance(node, ast.Attribute)}
+        own = [node for function, node in CallGraph(model).nodes(written[:1]) if function.__name__ not in methods]
+        used = {node.attr for node in own if isinstance(node, ast.Attribute)}
+        if action.kind == "init":
+            # The methods may only read what `@init` has set, unless they write it by name.
+            read |= used - {written_variable(node) for _, node in recording}
+        else:
+            records -= set(map(written_variable, own))
+            read |= used
     if name := min(records & read, default=""):
-        message = f"an action reads {name}, which @after_step may write, so a crash needs its durable="
+        message = f"an action uses {name}, which @after_step may write, so a crash needs its durable="
         raise error_at(model, "Q620", message, name, "write durable=True to keep it, or durable=False to reset it")
     return frozenset(records)
 

@@ -9,9 +9,11 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Sequence
 from itertools import pairwise
-from typing import assert_never
+from typing import Any, assert_never
 
 from quorate.codegen.kernel import Kernel
+from quorate.compiler import ir
+from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import BUG_REPORT_HINT, Diagnostic, InternalError, LoadError, Span
 from quorate.data.property_kinds import TraceKind, state_count
 from quorate.data.trace import Fault, Trace
@@ -78,6 +80,13 @@ def none_in_extremum(name: str, span: Span) -> LoadError:
     message = "min and max cannot take None, even if it is the only value or ties with another None"
     hint = "skip such elements, or replace None with a number, as in -1 if x is None else x"
     return LoadError(f"{name} cannot be checked", diagnostics=(Diagnostic("Q305", message, span, hint),))
+
+
+def refuse_extrema(system: ir.System, code: Any, name: str) -> None:
+    """Raise `none_in_extremum` if some `code` of a system has such a `min` or `max`."""
+    for node in walk_ir(code):
+        if isinstance(node, ir.Convert) and system.sites[node.site].in_extremum:
+            raise none_in_extremum(name, system.sites[node.site].span)
 
 
 class TraceReplayer:

@@ -17,6 +17,7 @@ from quorate import (
     action,
     after_step,
     check,
+    init,
     invariant,
     process,
     prove,
@@ -286,6 +287,26 @@ def test_a_record_that_an_action_reads_needs_a_declaration_only_with_crashes():
     with_faults(with_reader(leaders()), partition=1)()
     assert "has_led" in refusal(lambda: with_faults(with_reader(leaders()), crash=1))
     assert "has_led" in refusal(with_reader(with_faults(leaders(), crash=1)))
+
+
+def test_a_variable_that_init_sets_is_not_taken_for_a_record():
+    """A write through a local could be to any variable that the method names."""
+
+    base = leaders()
+
+    class Tokens(base):
+        token = Map(base.Server, Bool(), init=False)
+
+        @init
+        def start(self):
+            for i in self.Server:
+                self.token[i] = True
+
+        def record(self, i):
+            records = self.has_led
+            records[i] = self.token[i]
+
+    assert "token" in refusal(lambda: with_faults(Tokens, crash=1))
 
 
 def test_a_subclass_cannot_change_what_an_inherited_crash_keeps():

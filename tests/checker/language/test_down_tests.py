@@ -72,6 +72,7 @@ TESTS = [
     "require({{{0}}} <= self.dead)",
     "require(self.alive().isdisjoint([{0}]))",
     "require(any(other == {0} for other in self.down))",
+    "for other in self.down: require(other == {0})",
     "require({{other: other in self.down for other in self.N}}[{0}])",
 ]
 OTHER_USES = [

@@ -160,3 +160,18 @@ def test_with_further_models_the_hint_names_one_with_faults(tmp_path, base):
     with pytest.raises(LoadError) as refused:
         find_model(str(tmp_path / "voter.py"))
     assert refused.value.hint.endswith(":Crashing")
+
+
+def test_a_subclass_that_drops_a_property_is_not_selected(tmp_path):
+    listed = "init=False)\n    properties = [invariant(lambda m: not any(m.voted.values()))]"
+    (tmp_path / "voter.py").write_text(FAULTY.replace("init=False)", listed).replace("pass", "properties = []"))
+    with pytest.raises(LoadError, match="several models"):
+        find_model(str(tmp_path / "voter.py"))
+
+
+def test_two_decorators_on_one_property_are_refused(tmp_path):
+    stacked = "@invariant\n    @reachable\n    def has_voted(self):\n        return any(self.voted.values())"
+    (tmp_path / "voter.py").write_text(FAULTY.replace("pass", stacked))
+    with pytest.raises(LoadError) as refused:
+        find_model(str(tmp_path / "voter.py"))
+    assert [error.code for error in refused.value.diagnostics] == ["Q008"]

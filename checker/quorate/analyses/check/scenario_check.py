@@ -56,6 +56,8 @@ class ScenarioChecker:
             # Otherwise the search stopped at a premature violation, so repeat it without that property.
             if must_stop or is_decided or not any(isinstance(item.verdict, Violated) for item in early):
                 return result
+            if any(item.kind == "deadlock" for item in early):
+                self.options = replace(self.options, deadlock=False)
 
     def _search(self, model: Model, properties: Sequence[str]) -> CheckResult:
         limits = replace(self.options.limits, max_time=self.deadline.max_time)

@@ -6,9 +6,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
-from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
-from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.data.trace import Trace
 from quorate.data.verdict import Induction
@@ -19,7 +17,7 @@ from quorate.execution.state_estimation import find_step_between
 from quorate.execution.trace_building.participants import Participants
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.search.replay import none_in_extremum
+from quorate.search.replay import refuse_extrema
 
 if TYPE_CHECKING:
     from quorate.analyses.prove.reachability import ReachableSet
@@ -51,9 +49,7 @@ def refuse_none_in_extremum(model: Model, name: str, properties: Sequence[Proper
     or property `name`."""
     system = ModelBuild(model).system(properties)
     actions = [action for action in system.actions if action.name == name]
-    for node in walk_ir((*actions, *system.properties, *system.constraints)):
-        if isinstance(node, ir.Convert) and system.sites[node.site].in_extremum:
-            raise none_in_extremum(name, system.sites[node.site].span)
+    refuse_extrema(system, (*actions, *system.properties, *system.constraints), name)
 
 
 def holds_natively(prop: Property, *views: Any) -> bool:

@@ -10,6 +10,7 @@ from quorate.data.fairness_notes import FailsUnderAnyFairness, StarvedSteps, Sug
 from quorate.data.fieldless import Fieldless
 from quorate.data.reasons import inconclusive
 
+KEEPS_ITS_ORDER = "a set may keep its order forever"
 MAX_LISTED_NAMES = 3
 
 
@@ -107,7 +108,7 @@ def describe_note(note: TraceNote) -> str:
         case NeedsLoss(network):
             return f"{network} may lose a message that is not sent again; if yours never does, declare loss=False"
         case UnluckyPicks(actions):
-            return f"the pick in {join_names(actions)} prevents progress, because a set may keep its order forever"
+            return f"the pick in {join_names(actions)} prevents progress, because {KEEPS_ITS_ORDER}"
         case RunIsStuck():
             return "no step can change the last state"
         case StarvedSteps(names, where):

@@ -155,6 +155,12 @@ def _lookups(node: ast.AST) -> list[tuple[ast.expr, ast.expr]]:
             return [(value, collection)]
         case ast.GeneratorExp(ast.Compare(left, [ast.Eq()], [right]), [ast.comprehension(_, collection)]):
             return [(left, collection), (right, collection)]
+        case ast.For(ast.Name(name), ast.Attribute(_, "down") as collection):
+            tests = (
+                part for part in ast.walk(node) if isinstance(part, ast.Compare) and isinstance(part.ops[0], ast.Eq)
+            )
+            sides = [(test.left, test.comparators[0]) for test in tests]
+            return [(side, collection) for pair in sides if (name,) in map(_access_path, pair) for side in pair]
         case (
             ast.Compare(left, [_], [right])
             | ast.BinOp(left, ast.BitAnd(), right)

@@ -48,9 +48,8 @@ class DroppedStateChecker:
     def sources(self) -> NDArray[np.intp]:
         return self.graph.sources_of(self.graph.edges_with(DROPPED_BIT))
 
-    @functools.cached_property
-    def _extended(self) -> TransitionGraph:
-        """The graph in which each dropped step leads to a further state, which has no steps."""
+    def _extended_graph(self) -> TransitionGraph:
+        """Return the graph in which each dropped step leads to a further state, which has no steps."""
         explored, count = self.graph, len(self.sources)
         explored.reserve(2 * explored.memory_bytes + STATE_BYTES * count)
         graph = explored.with_targets(explored.edges_with(DROPPED_BIT), np.arange(count) + explored.state_count)
@@ -74,7 +73,7 @@ class DroppedStateChecker:
             if len(values) < len(self.sources):
                 return self._trace_beyond(test, bfs_path(self.graph, int(self.sources[len(values)])))
             extended_truth[predicate] = np.concatenate([truth[predicate], values])
-        query = CycleQueryBuilder(self._extended, self.cache_dir).build_query(prop.of_runs, extended_truth)
+        query = CycleQueryBuilder(self._extended_graph(), self.cache_dir).build_query(prop.of_runs, extended_truth)
         if query.refuted is None or not query.refuted.any():
             return None
         states = query.graph.to_state_ids(np.array(query.paths_to_nearest(query.refuted)[0])).tolist()
@@ -83,23 +82,16 @@ class DroppedStateChecker:
         return self._trace_beyond(test, to_model_lasso(self.graph, Lasso((*explored, source), ())).prefix)
 
     def refute_refinement(self, prop: Refinement, checker: RefinementChecker) -> Trace | None:
-        """A state outside the abstract model's types is no failure. Nor is one that a step which the abstract model's
-        own bounds prune may reach."""
         test = functools.partial(self._refinement_failure, prop, checker.abstract)
         if (
             trace := _first_failure(test, [], self._unmatched_initial_states(prop, checker.abstract))
         ) or not self.graph.dropped:
             return trace
-        unfit: list[int] = []
-        rows = np.frombuffer(self.graph.dropped, np.uint64).reshape(len(self.sources), -1)
         try:
-            images = checker.abstract_graph.lookup_ids(checker.mapper.map_states(rows, unfit), may_miss=True)
+            index = checker.find_unmatched_dropped_step(self.sources, self.graph.dropped)
         except MappingFailure as error:
-            return self._trace_beyond(test, bfs_path(self.graph, int(self.sources[error.state])))
-        # These count as stuttering.
-        images[unfit] = checker.images[self.sources[unfit]]
-        path, _ = checker.find_unmatched_step(self._extended, np.concatenate([checker.images, images]))
-        return None if path is None else self._trace_beyond(test, path[:-1])
+            index = error.state
+        return None if index is None else self._trace_beyond(test, bfs_path(self.graph, int(self.sources[index])))
 
     # -- replay in CPython
 

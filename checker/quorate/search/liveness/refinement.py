@@ -7,26 +7,29 @@ concrete edge is looked up among those steps (Abadi and Lamport, The existence o
 from __future__ import annotations
 
 import copy
-from collections.abc import Iterator
+import itertools
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import numpy as np
+from numpy.typing import NDArray
 
 from quorate.codegen.kernel import Kernel, kernel_for_build
 from quorate.codegen.kernel_abi import StateFlags
 from quorate.compiler.build import ModelBuild
+from quorate.execution.refinement_check import has_unbounded_step
 from quorate.language.model import Model
 from quorate.language.refinement import Refinement
 from quorate.language.source.locations import find_declaration
+from quorate.language.state import State
 from quorate.search.bfs import NO_PARENT, BreadthFirstSearch
 from quorate.search.initial_states import enumerate_initial_states
 from quorate.search.limits import Limits, StopAtLimit
-from quorate.search.liveness.edges_codegen import NO_TARGET
+from quorate.search.liveness.edges_codegen import DROPPED_BIT, NO_TARGET
 from quorate.search.liveness.fair_cycles import FairCycleQuery
 from quorate.search.liveness.fairness import EdgeLabels, fairness_arguments
 from quorate.search.liveness.graph import (
     FairnessTable,
-    StateIds,
     StateMask,
     TransitionGraph,
     array_addresses,
@@ -85,29 +88,60 @@ class RefinementChecker:
         except StopAtLimit as reached:
             if getattr(reached.why, "limit", "") != "depth":
                 raise
-        self.abstract_graph = TransitionGraph(self.search, fairness_arguments(self.abstract), cache_dir)
+        self.abstract_graph = TransitionGraph(
+            self.search, fairness_arguments(self.abstract), cache_dir, keeps_dropped=bool(graph.dropped)
+        )
         self.images = self.abstract_graph.lookup_ids(mapped)
+        self.arguments = *array_addresses(graph.offsets, graph.targets), graph.state_count, self.images.ctypes.data
 
     def close(self) -> None:
         self.search.close()
 
-    def find_unmatched_step(self, graph: TransitionGraph, images: StateIds) -> tuple[tuple[int, ...] | None, bool]:
+    def find_unmatched_step(self) -> tuple[tuple[int, ...] | None, bool]:
         """Return a path ending in a step that the abstract model lacks, or None. The second result is True if there is
         no such path but the abstract model's bounds leave some steps undecided."""
-        abstract = self.abstract_graph
+        graph, abstract = self.graph, self.abstract_graph
         pruned = ((abstract.live & np.uint8(StateFlags.PRUNED)) != 0).astype(np.uint8)
         unknown = np.zeros(1, np.uint64)
         abstract_arrays = array_addresses(abstract.offsets, abstract.targets, pruned, unknown)
-        edge = self.code.find_unmatched(*self._kernel_arguments(graph, images), *abstract_arrays)
+        edge = self.code.find_unmatched(*self.arguments, *abstract_arrays)
         if edge == graph.edge_count:
             return None, bool(unknown[0])
         # States are numbered in breadth-first order, so the first such edge is at minimal depth.
         source = int(np.searchsorted(graph.offsets, edge, side="right")) - 1
         return (*bfs_path(graph, source), int(graph.targets[edge])), False
 
-    def _kernel_arguments(self, graph: TransitionGraph, images: StateIds) -> tuple[int, ...]:
-        # Any further states have no steps, and their images may be no states of the abstract graph.
-        return *array_addresses(graph.offsets, graph.targets), self.graph.state_count, images.ctypes.data
+    def find_unmatched_dropped_step(self, sources: NDArray[np.intp], successors: bytearray) -> int | None:
+        """Return the index of the first dropped step that the abstract model lacks even without its bounds, or None. A
+        step that leaves the abstract model's types is no failure. Raises MappingFailure."""
+        abstract = self.abstract_graph
+        unfit: list[int] = []
+        rows = self.mapper.map_states(np.frombuffer(successors, np.uint64).reshape(len(sources), -1), unfit)
+        olds, news = self.images[sources], abstract.lookup_ids(rows, may_miss=True)
+        news[unfit] = olds[unfit]
+        # The steps that the abstract model's own constraints drop are among its steps.
+        dropped = map(bytes, itertools.batched(abstract.dropped or b"", rows[0].nbytes, strict=True))
+        seen = set(zip(abstract.sources_of(abstract.edges_with(DROPPED_BIT)).tolist(), dropped, strict=True))
+        for index in np.flatnonzero(olds != news).tolist():
+            old = int(olds[index])
+            step = old, rows[index].tobytes()
+            if step in seen:
+                continue
+            seen.add(step)
+            is_edge = (
+                news[index] != NO_TARGET
+                and news[index] in abstract.targets[abstract.offsets[old] : abstract.offsets[old + 1]]
+            )
+            # Only CPython can take the steps that `within` prunes.
+            if not is_edge and not has_unbounded_step(
+                self.abstract, self._decode(self.search.store.state(old)), self._decode(rows[index].tolist())
+            ):
+                return index
+        return None
+
+    def _decode(self, words: Sequence[int]) -> State:
+        self.graph.poll()
+        return self.search.kernel.codec.decode(tuple(words), self.abstract._meta.variables)
 
     def only_stutters(self) -> bool:
         """Return True if no concrete step changes the abstract state."""
@@ -157,9 +191,7 @@ class RefinementChecker:
             within_bounds[sources[has_target & (group_ids == group)]] = True
             pending = within_bounds[self.images]
             subgraph.targets[:] = graph.targets[: graph.edge_count]
-            self.code.remove_group(
-                *self._kernel_arguments(graph, self.images), *abstract_arrays, group, subgraph.targets.ctypes.data
-            )
+            self.code.remove_group(*self.arguments, *abstract_arrays, group, subgraph.targets.ctypes.data)
             if is_strong:
                 inside = ~abstract.excusing_states(table, group)[self.images]
                 # The step stays pending until it is taken.

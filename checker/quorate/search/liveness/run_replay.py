@@ -23,7 +23,7 @@ from quorate.language.state import State, Transition
 from quorate.language.transform.generated_steps import step_label
 from quorate.language.types import loss_actions
 from quorate.search.engine import SearchEngine
-from quorate.search.replay import TraceReplayer
+from quorate.search.replay import TraceReplayer, refuse_extrema
 
 VERSION_HINT = "if only the order of this counter's values matters, declare it as a Version, which needs no bound"
 
@@ -41,6 +41,10 @@ class RunReplay:
         """Return the trace to a state in which evaluating a condition raises an error."""
         fault = find_condition_fault(condition, self.model._interpreter.at(states[-1]))
         if fault is None:
+            system = self.search.kernel.system
+            refuse_extrema(
+                system, tuple(part for prop in system.temporal for part in prop.conditions), condition.__name__
+            )
             raise self.replay.mismatch(f"{condition.__name__} raises an error in the kernel, but not in Python")
         return self.replay.build_trace("fault", None, states, fault)
 

@@ -122,3 +122,14 @@ def test_bounded_model_checking_ignores_it_too():
 def test_a_selected_invariant_must_compile():
     with pytest.raises(LoadError):
         prove(Counter, properties=["interpreted"], workers=1)
+
+
+def test_none_in_the_extremum_of_a_temporal_property_is_refused_too():
+    class InFormula(Clocks):
+        @eventually
+        def late(self):
+            return min(self.time.values()) == 2
+
+    with pytest.raises(LoadError) as refused:
+        check(InFormula)
+    assert [error.code for error in refused.value.diagnostics] == ["Q305"]
