@@ -62,9 +62,11 @@ class DroppedStateChecker:
     def refute_formula(
         self, prop: Property, truth: Mapping[Predicate, StateMask], evaluate: Callable[[int, int, int], StateMask]
     ) -> Trace | None:
-        """`evaluate(position, address, count)` gives the values of one of the property's conditions, up to an error."""
+        """Return a run that refutes the formula in a dropped state, or None. `evaluate(position, address, count)`
+        gives the values of one of the formula's conditions in packed states, up to the first error."""
         test = functools.partial(self._formula_failure, prop)
-        if (trace := _first_failure(test, [], self._dropped_initial_states())) or not self.graph.dropped:
+        trace = _first_failure(test, [], self._dropped_initial_states())
+        if trace is not None or not self.graph.dropped:
             return trace
         address = ctypes.addressof(ctypes.c_char.from_buffer(self.graph.dropped))
         extended_truth = {}
@@ -82,10 +84,10 @@ class DroppedStateChecker:
         return self._trace_beyond(test, to_model_lasso(self.graph, Lasso((*explored, source), ())).prefix)
 
     def refute_refinement(self, prop: Refinement, checker: RefinementChecker) -> Trace | None:
+        """Return a run whose last step, a dropped one, the abstract model lacks, or None."""
         test = functools.partial(self._refinement_failure, prop, checker.abstract)
-        if (
-            trace := _first_failure(test, [], self._unmatched_initial_states(prop, checker.abstract))
-        ) or not self.graph.dropped:
+        trace = _first_failure(test, [], self._unmatched_initial_states(prop, checker.abstract))
+        if trace is not None or not self.graph.dropped:
             return trace
         try:
             index = checker.find_unmatched_dropped_step(self.sources, self.graph.dropped)
@@ -103,13 +105,12 @@ class DroppedStateChecker:
         return self._dropped(self.model._interpreter.initial_transitions() if any(self.graph.search.dropped) else ())
 
     def _unmatched_initial_states(self, prop: Refinement, abstract: Model) -> Iterator[State]:
-        starts = (
-            {step.state for step in abstract._interpreter.initial_transitions()}
-            if any(self.graph.search.dropped)
-            else set()
-        )
-        # None is the target of a pruned `@init`.
-        for state in self._dropped_initial_states() if None not in starts else ():
+        if not any(self.graph.search.dropped):
+            return
+        starts = {step.state for step in abstract._interpreter.initial_transitions()}
+        if None in starts:  # a pruned `@init`, whose state is unknown
+            return
+        for state in self._dropped_initial_states():
             with suppress(UsageError):
                 if prop.abstract_state(self.model._interpreter.at(state), abstract) not in starts:
                     yield state
@@ -125,18 +126,18 @@ class DroppedStateChecker:
         for condition in prop.conditions:
             if find_condition_fault(condition, self.model._interpreter.at(states[-1])) is not None:
                 return self.replay.error_trace(states, condition)
-        return (
-            self.replay.bad_prefix_trace(prop, states) if LassoVerdict(prop, self.model, states).is_bad_prefix else None
-        )
+        if not LassoVerdict(prop, self.model, states).is_bad_prefix:
+            return None
+        return self.replay.bad_prefix_trace(prop, states)
 
     def _refinement_failure(self, prop: Refinement, abstract: Model, states: list[State]) -> Trace | None:
         mapper = prop.state_mapper(abstract)
         if (fault := find_condition_fault(mapper, self.model._interpreter.at(states[-1]))) is not None:
             return None if fault.kind in OUTSIDE_TYPE else self.replay.error_trace(states, mapper)
         reason = find_refinement_violation(prop, self.model, states, None)
-        return (
-            None if reason is None else with_notes(self.replay.replay.build_trace(prop.kind, prop.name, states), reason)
-        )
+        if reason is None:
+            return None
+        return with_notes(self.replay.replay.build_trace(prop.kind, prop.name, states), reason)
 
 
 def _first_failure(test: FailureTest, states: list[State], successors: Iterable[State]) -> Trace | None:

@@ -128,14 +128,12 @@ class RefinementChecker:
             if step in seen:
                 continue
             seen.add(step)
-            is_edge = (
-                news[index] != NO_TARGET
-                and news[index] in abstract.targets[abstract.offsets[old] : abstract.offsets[old + 1]]
-            )
+            targets = abstract.targets[abstract.offsets[old] : abstract.offsets[old + 1]]
+            if news[index] != NO_TARGET and news[index] in targets:
+                continue
             # Only CPython can take the steps that `within` prunes.
-            if not is_edge and not has_unbounded_step(
-                self.abstract, self._decode(self.search.store.state(old)), self._decode(rows[index].tolist())
-            ):
+            before, after = self._decode(self.search.store.state(old)), self._decode(rows[index].tolist())
+            if not has_unbounded_step(self.abstract, before, after):
                 return index
         return None
 
