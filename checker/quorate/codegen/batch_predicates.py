@@ -49,7 +49,7 @@ class BatchPredicates:
 
     def __init__(self, system: ir.System, cache_dir: Path | None, *, quick: bool = False) -> None:
         plans = plan_coverage(system)
-        self._code: CompiledModule = compile_module(SystemSource(_emit_predicates, system), cache_dir, quick=quick)
+        self.code: CompiledModule = compile_module(SystemSource(_emit_predicates, system), cache_dir, quick=quick)
         self._coverage = (ctypes.c_uint64 * max(1, sum(plan.words for plan in plans)))()
 
     def evaluate(self, index: int, states: int, count: int) -> bytes:
@@ -61,5 +61,5 @@ class BatchPredicates:
         job[Job.END] = count
         job[Job.BUFFER] = ctypes.addressof(result)
         job[Job.COVERAGE] = ctypes.addressof(self._coverage)
-        entry: Callable[[int], int] = self._code.function(f"values_{index}", ctypes.c_int64, [ctypes.c_void_p])
+        entry: Callable[[int], int] = self.code.function(f"values_{index}", ctypes.c_int64, [ctypes.c_void_p])
         return ctypes.string_at(result, entry(ctypes.addressof(job)))

@@ -28,7 +28,6 @@ from quorate.codegen.units import load_site
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import read_set, walk_ir
 from quorate.compiler.speculation_safety import can_speculate
-from quorate.compiler.stubs import InterpretedCondition
 from quorate.host.digest import digest
 
 DROPPED_CHECK = "check_dropped"
@@ -55,7 +54,7 @@ def emit_dropped_check(module: Module, system: ir.System, layout: StateLayout) -
     ignored = b.load_at(job, int(Job.IGNORED), POINTER)
     has_ignored = b.icmp_unsigned("!=", b.ptrtoint(ignored, I64), i64(0))
     for index, prop in enumerate(system.properties):
-        if prop.kind != "invariant" or isinstance(prop, InterpretedCondition):
+        if prop.kind != "invariant":
             continue
 
         def emit_fault(site: int, index: int = index) -> None:

@@ -13,7 +13,9 @@ from quorate.codegen.llvm.module import I1, Value, bool_constant, i64
 from quorate.codegen.operators import emit_operator
 from quorate.codegen.packing import access, ranking
 from quorate.codegen.packing.access import PackedRef
+from quorate.codegen.stubs import emit_condition
 from quorate.compiler import ir
+from quorate.compiler.stubs import LOOKUP
 from quorate.language.types import MapType, RecordType, SeqType, Type
 
 
@@ -27,6 +29,8 @@ def emit_expression(ctx: EmitContext, node: ir.Expr) -> Value:
             return storage.get() if isinstance(storage, MutableLocal) else access.load(ctx.b, storage)
         case ir.Variable() | ir.Field() | ir.Index():
             return access.load(ctx.b, emit_ref(ctx, node))
+        case ir.Operate(_, operator, (ir.Const(_, int(table)), *_), int(site)) if operator == LOOKUP:
+            return emit_condition(ctx, table, site)
         case ir.Operate():
             return emit_operator(ctx, node)
         case ir.Lazy():

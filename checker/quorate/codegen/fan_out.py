@@ -6,12 +6,17 @@ import math
 from typing import Any
 
 from quorate.compiler import ir
+from quorate.compiler.stubs import InterpretedAction
 from quorate.language.types import MapType
+
+SPARE_OUTCOMES = 4096
+"""The room for the further outcomes of the picks of a stub in one state. Only its runs show how many there are."""
 
 
 def max_fan_out(action: ir.ActionIR) -> int:
     """Return the maximum number of steps that `action` can take from one state."""
-    return math.prod(_max_domain_size(choice.domain) for choice in action.choices)
+    spare = SPARE_OUTCOMES if isinstance(action, InterpretedAction) else 0
+    return math.prod(_max_domain_size(choice.domain) for choice in action.choices) + spare
 
 
 def _max_domain_size(domain: ir.Domain) -> int:

@@ -84,6 +84,41 @@ class StepResult(enum.IntEnum):
     FAULT = 2
 
 
+STUB_LINK = "link_stubs"
+"""The function by which code with stubs receives the address of an array that `StubHook` indexes."""
+
+
+class StubHook(enum.IntEnum):
+    FIND = 0  # address of the function (tables, table number, address of the state, address of the inputs) -> result
+    TABLES = 1  # its first argument
+    REFUSE = 2  # address of the function (table number) to call if the outcomes of a step do not fit the buffer
+    IS_PAUSED = 3  # nonzero if an expansion should return before its next state
+
+
+class StubResult(enum.IntEnum):
+    """The results of a lookup that are not the address of outcomes."""
+
+    FAILED = 0
+    FALSE = 1  # also for a disabled step
+    TRUE = 2
+
+
+class OutcomeWord(enum.IntEnum):
+    """Indices into an outcome; see `quorate.codegen.stubs`."""
+
+    LENGTH = 0
+    ENDING = 1
+    KEPT = 2
+
+
+class Ending(enum.IntEnum):
+    """How an outcome of a stub ends. `FAILED` plus the position of one of the stub's bounds is a pruned step."""
+
+    TAKEN = 0
+    DISABLED = 1
+    FAILED = 2
+
+
 class TooManyPermutations(Exception):  # noqa: N818 - a resource limit, not an error
     """Raised when canonicalizing a state needs more node permutations than `quorate.search.symmetry.canonical`
     tries."""

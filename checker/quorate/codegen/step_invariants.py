@@ -32,6 +32,7 @@ from quorate.codegen.units import load_site
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.speculation_safety import can_speculate
+from quorate.compiler.stubs import InterpretedCondition
 from quorate.language.types import MapType
 
 STEP_CHECK = "check_step"
@@ -200,6 +201,10 @@ def emit_stutter_check(
         if shares_step_check(system, layout):
             stack.enter_context(StepMemo(b, job, system, layout).if_new_state(source, row))
         for position, invariant in enumerate(invariants):
+            if isinstance(system.properties[invariant.index], InterpretedCondition):
+                # CPython must not run it on a step that the model does not take.
+                b.store_at(row, position, Value(I8, "0"))
+                continue
             frame = EmitFrame((source, source), system.properties[invariant.index].locals, lambda _: b.unreachable())
             ctx = new_context(b, system, layout, frame)
             flags = Value(I8, "0")

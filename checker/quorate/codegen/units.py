@@ -20,6 +20,7 @@ from quorate.codegen.llvm.module import POINTER, VOID, Module, Value, i64
 from quorate.compiler import ir
 from quorate.compiler.dead_code import switched_off_prefix
 from quorate.compiler.ir_digest import CodeDigest, system_digest
+from quorate.compiler.stubs import has_stubs
 from quorate.host.question import question_digest
 
 if TYPE_CHECKING:
@@ -76,7 +77,8 @@ class SystemSource(ModuleSource):
         return str(module)
 
     def units(self) -> Sequence[ModuleSource]:
-        if self._split is None or len(self._system.sites) < MIN_SITES_TO_SPLIT:
+        # Only one module can export the function that links the stubs.
+        if self._split is None or len(self._system.sites) < MIN_SITES_TO_SPLIT or has_stubs(self._system):
             return [self]
         return self._split(self._system, *self._arguments)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.compiler import ir
+from quorate.compiler import ir, stubs
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.ops import OPERATORS
 from quorate.language.types import (
@@ -61,7 +61,7 @@ def _can_speculate_node(node: Any) -> bool:
     match node:
         case ir.Index(_, container):
             return isinstance(container.type, MapType)
-        case ir.Operate(_, "least" | "greatest"):
+        case ir.Operate(_, "least" | "greatest" | stubs.LOOKUP):
             return False
         case ir.Operate(kind, operator):
             if operator in OPERATORS:

@@ -50,6 +50,8 @@ class CompiledModule:
 
     usage = CacheEntry(None)
     """The CPU seconds for which finished searches have run this code without optimization."""
+    after_call: Callable[[], None] | None = None
+    """A function to run after each call of the callables that `function` returns from now on. It may raise."""
 
     def __init__(self, *objects: bytes, quick: bool = False) -> None:
         """Load and link object code. Raise InternalError if it is rejected."""
@@ -64,6 +66,9 @@ class CompiledModule:
         """An estimate of the CPU time that compiling an optimized version takes, or 0 if this is one."""
         return sum(map(len, self.objects)) / OPTIMIZER_BYTES_PER_SECOND if self.quick else 0.0
 
+    def has_function(self, name: str) -> bool:
+        return bool(self._lookup_symbol(name))
+
     def address(self, name: str) -> int:
         """Return the address of an exported function. Raise InternalError if it does not exist."""
         address = self._lookup_symbol(name)
@@ -75,7 +80,14 @@ class CompiledModule:
         """Return the exported function `name` as a callable with the given ctypes `result` and `arguments` types."""
         callable_ = ctypes.CFUNCTYPE(result, *arguments)(self.address(name))
         callable_._kernel = self  # type: ignore[attr-defined]  # the code must outlive its last caller
+        if self.after_call is not None:
+            callable_.errcheck = functools.partial(_result_after, self.after_call)
         return callable_
+
+
+def _result_after(after_call: Callable[[], None], result: Any, *_: object) -> Any:
+    after_call()
+    return result
 
 
 class ModuleSource:

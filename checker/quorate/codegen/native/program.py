@@ -76,6 +76,10 @@ class NativeProgram:
             raise error
         return self.view(result, kinds["return"])
 
+    def reference_to(self, address: int) -> int:
+        """Return the reference to an array, which may lie outside the heap."""
+        return (address - self._memory.address) // 8
+
     def cell(self, reference: int, offset: int, kind: Any) -> Any:
         """Return the ctypes integer that holds a value, `offset` bytes into an object."""
         return _CELLS[size_of(kind)].from_address(self._memory.address + 8 * reference + offset)
@@ -101,7 +105,7 @@ class NativeProgram:
         if isinstance(value, NativeObject | NativeSequence):
             return value._reference
         if isinstance(value, ctypes._Pointer):
-            return (ctypes.addressof(value.contents) - self._memory.address) // 8
+            return self.reference_to(ctypes.addressof(value.contents))
         if callable(value):
             return self._callback(value)
         if id(value) not in copies:

@@ -23,6 +23,7 @@ from quorate.language.types import (
     BagType,
     BagValue,
     EnumType,
+    GivenType,
     MapType,
     MapValue,
     NothingType,
@@ -36,6 +37,7 @@ from quorate.language.types import (
     Type,
     UnionType,
 )
+from quorate.language.types.versions import live_versions
 
 
 def encode(kind: Type, value: Any) -> int:
@@ -128,7 +130,16 @@ class StateCodec:
         self._is_terminated = functools.lru_cache(maxsize=10_000)(self._all_processes_done)
 
     def encode(self, state: State) -> tuple[int, ...]:
-        variables = zip(self._variables, state._ranked_values, strict=True)
+        return self._encode_values(state._ranked_values)
+
+    def encode_unranked(self, state: State) -> tuple[int, ...]:
+        """Pack a successor as a compiled step leaves it, before its versions are renumbered, if they fit."""
+        counters = (kind for _, kind in self._variables if isinstance(kind, GivenType))
+        fits = all(max(live_versions(state._types, state._values, c.of), default=0) < c.hi for c in counters)
+        return self._encode_values(state._values if fits else state._ranked_values)
+
+    def _encode_values(self, values: Sequence[Any]) -> tuple[int, ...]:
+        variables = zip(self._variables, values, strict=True)
         packed = _join_bits((self._layout.offsets[name], encode(kind, value)) for (name, kind), value in variables)
         return split_words(packed, self._layout.words)
 

@@ -430,14 +430,16 @@ class Interpreter:
     def run_body(self, action: Action, view: Any, arguments: Mapping[str, Any], call: Call | None = None) -> None:
         """Run an action's method on a view from `begin_step`. In a transient state (see `late_messages.py`), a step
         that receives no message is pruned at its first send, or else at its end."""
-        call = call or self.call
         bound = self.meta.late_bound
         if bound is None or action.kind != "action" or not bound.is_transient(view._before):
-            call(action, view, arguments)
-            return
-        vars(view)["_before_send"] = bound.prune
-        call(action, view, arguments)
-        bound.prune()
+            (call or self.call)(action, view, arguments)
+        else:
+            self.run_postponed(action, view, arguments, call)
+
+    def run_postponed(self, action: Action, view: Any, arguments: Mapping[str, Any], call: Call | None = None) -> None:
+        vars(view)["_before_send"] = self.meta.late_bound.prune
+        (call or self.call)(action, view, arguments)
+        self.meta.late_bound.prune()
 
     def call(
         self, action: Action, view: Any, arguments: Mapping[str, Any], body: Callable[..., Any] | None = None

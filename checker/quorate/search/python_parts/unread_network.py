@@ -1,13 +1,16 @@
-"""A network of which a step has read nothing, so that the step's changes to it hold for any contents."""
+"""A network of which a step has read nothing, so that the step's updates of it hold for any contents."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Any
+import itertools
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, NamedTuple
 
+from quorate.compiler.stubs import NetworkOperator
+from quorate.language.actions import StepPruned
 from quorate.language.declarations import Declaration
 from quorate.language.runtime.interpreter import Interpreter
-from quorate.language.types import NetworkValue
+from quorate.language.types import NetworkValue, StatePath, Type, WorkingState
 from quorate.language.types.networks import ComparableNetwork, message_name
 
 
@@ -15,29 +18,116 @@ class NeedsWholeState(BaseException):
     """Raised if a step uses a network in a way that only the plain interpreter handles. No model can catch it."""
 
 
+class NetworkUpdate(NamedTuple):
+    """A request for an `Effect` of a stub, with the values of its operands."""
+
+    variable: int
+    operator: NetworkOperator
+    operands: tuple[Any, ...]
+
+    @property
+    def is_on_queue(self) -> bool:
+        return self.operator == "clear" or len(self.operands) == 2
+
+
+def in_canonical_order(updates: Iterable[NetworkUpdate]) -> tuple[NetworkUpdate, ...]:
+    """Sort the adjacent updates that commute, so that two runs have equal outcomes if they differ only in that order.
+
+    These are the updates of different queues of one network, and the updates of one kind in a set or a bag.
+    """
+    groups = itertools.groupby(updates, lambda update: (update.variable, update.is_on_queue or update.operator))
+    return tuple(update for _, group in groups for update in sorted(group, key=_rank_of_first_operand))
+
+
+def _rank_of_first_operand(update: NetworkUpdate) -> tuple[str, int]:
+    kind = update.operands[0]._type
+    return kind.describe(), kind.rank(update.operands[0])
+
+
+class PendingUpdates:
+    """The updates that a step has made to the networks that it has not read. `count` includes the applied ones."""
+
+    def __init__(self, types: Mapping[str, Type]) -> None:
+        self.types = types
+        self.pending: list[NetworkUpdate] = []
+        self.count = 0
+
+    def _index(self, name: str) -> int:
+        return list(self.types).index(name)
+
+    def __contains__(self, name: str) -> bool:
+        return bool(self.pending) and any(update.variable == self._index(name) for update in self.pending)
+
+    def add(self, name: str, operator: NetworkOperator, *operands: Any) -> None:
+        self.pending.append(NetworkUpdate(self._index(name), operator, operands))
+        self.count += 1
+
+    def apply(self, name: str, state: WorkingState) -> None:
+        """Make the updates of a network that the step has now read into `state`."""
+        if name not in self:
+            return
+        own = [update for update in self.pending if update.variable == self._index(name)]
+        self.pending = [update for update in self.pending if update not in own]
+        kind: Any = self.types[name]
+        for _, operator, (*_, operand) in own:
+            network = NetworkValue(kind, state[name], StatePath(state, self.types, name))
+            try:
+                if operator == "clear":
+                    network.clear(src=operand.src, dst=operand.dst)
+                else:
+                    (network.send if operator == "add" else network.discard)(operand)
+            except StepPruned:
+                # The step has run on beyond this send, so its other updates may not have happened.
+                if self.pending:
+                    raise NeedsWholeState from None
+                raise
+
+
 class UnreadNetwork(ComparableNetwork):
-    """A network of which the step has read nothing yet. Any use but `send` and `of` reads all of it."""
+    """A network of which the step has read nothing yet. Any use but an update or `of` reads all of it."""
 
     def __init__(self, view: Any, declared: Declaration) -> None:
         self._view = view
         self._declared = declared
         self._state = view._working
         self._name = str(declared.name)
-        self._sends_before = len(view._sent)
+        self._kind = self._state.types[self._name]
+        self._updates: PendingUpdates = self._state.updates
+        self._changes_before = self._change_count()
+
+    def _change_count(self) -> int:
+        return len(self._view._sent) + self._updates.count
+
+    def _can_defer(self) -> bool:
+        return self._name not in self._state and not self._view._frozen
 
     def send(self, message: Any) -> None:
-        if self._name in self._state or self._view._frozen:
+        if not self._can_defer():
             self._read().send(message)
             return
-        checked = self._state.types[self._name].union.check(message)
+        checked = self._kind.union.check(message)
         if self._view._before_send is not None:
             self._view._before_send()
-        self._state.unsent.setdefault(self._name, []).append(checked)
+        link = [self._kind.link(checked)] if self._kind.form == "fifo" else []
+        self._updates.add(self._name, "add", *link, checked)
         self._view._sent.append(checked)
+
+    def discard(self, message: Any) -> None:
+        if self._can_defer() and self._kind.form != "fifo" and message in self._kind.union:
+            self._updates.add(self._name, "discard", self._kind.union.check(message))
+        else:
+            self._read().discard(message)
+
+    def clear(self, **ends: Any) -> None:
+        if not self._can_defer() or self._kind.form != "fifo":
+            self._read().clear(**ends)
+            return
+        for link in self._kind.links_between(**ends):
+            self._updates.add(self._name, "clear", link)
 
     def of(self, kind: Any) -> Iterator[Any]:
         cell = self._state.cells[self._name].parts.get(message_name(kind))
-        if cell is None or self._view._sent or self._name in self._state:
+        if cell is None or self._change_count() or self._name in self._state:
             return self._value().of(kind)
         messages: Iterator[Any] = iter(self._state.read(cell))
         return messages
@@ -49,7 +139,7 @@ class UnreadNetwork(ComparableNetwork):
     def _value(self) -> NetworkValue:
         # If the network has changed, it depends on the local that holds this object whether the change is visible.
         is_changed = self._name in self._state and self._state[self._name] is not self._state.originals.get(self._name)
-        if is_changed or len(self._view._sent) != self._sends_before:
+        if is_changed or self._change_count() != self._changes_before:
             raise NeedsWholeState
         return self._read()
 
