@@ -84,3 +84,9 @@ def test_each_kind_of_comparison_is_refused(tmp_path, body):
 )
 def test_a_sentinel_can_be_a_default(tmp_path, body):
     run(tmp_path, body).assert_violates("ok")
+
+
+def test_a_table_outside_the_functions_can_pass_a_sentinel_on(tmp_path):
+    text = MODEL.format(constant="object()", body="        self.flag = is_given(s) and not is_given(TABLE[0])")
+    (tmp_path / "m.py").write_text(text.replace("def is_given(value=NOBODY)", "TABLE = [NOBODY]\ndef is_given(value)"))
+    check(find_model(str(tmp_path / "m.py"))).assert_violates("ok")

@@ -259,3 +259,51 @@ def test_a_set_has_the_class_and_the_text_of_pythons():
         'str([set(), {1}, frozenset({1}), Quorum([1])]) == "[set(), {1}, frozenset({1}), Quorum({1})]"',
     ]
     assert outcomes(load(f"self.x = int({' and '.join(tests)})", "class Quorum(frozenset):\n    pass")()) == {1}
+
+
+OFFER = "@dataclasses.dataclass(order=True, frozen=True)\nclass Offer:\n    n: int = dataclasses.field(compare=False)"
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "max(Offer(n) for n in self.group).n",
+        "sorted([(0, Offer(n)) for n in self.group])[0][1].n",
+        "{Offer(n) for n in self.group}.pop().n",
+        "min(frozenset(Offer(n) for n in self.group)).n",
+    ],
+)
+def test_equal_items_that_differ_are_a_pick(value):
+    assert outcomes(load(f"self.x = {value}", OFFER)()) == {1, 2}
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "self.x = len({Offer(1) for _ in self.many}) * max(Offer(1) for _ in self.many).n",
+        "many = set(self.many)\nmany -= dict.fromkeys(range(9)).keys()\nself.x = len(many)",
+        "keys = {1: 0}.keys()\nkeys &= set(self.many)\nself.x = len(keys)",
+        "self.x = int(dict.fromkeys(range(10, 30)).keys().isdisjoint(self.many))",
+    ],
+)
+def test_identical_items_and_views_do_not_pick(body):
+    assert outcomes(load(body, OFFER)()) == {1}
+
+
+TALLY = "@dataclasses.dataclass\nclass Tally:\n    votes: set = dataclasses.field(default_factory=set, init=False)\n"
+
+
+@pytest.mark.parametrize(
+    ("constants", "body"),
+    [
+        (f"{TALLY}    def __post_init__(self):\n        self.votes.update([1, 2])", "self.x = head([Tally().votes])"),
+        (TALLY, "votes = dataclasses.replace(Tally()).votes\nvotes.update([1, 2])\nself.x = head([votes])"),
+        ("D = collections.defaultdict(set)", "d = D.copy()\nd[0].update([1, 2])\nself.x = head(d.values())"),
+        (
+            "class C:\n    @functools.cached_property\n    def group(self):\n        return {1, 2}",
+            "self.x = head([C().group])",
+        ),
+    ],
+)
+def test_a_set_from_a_factory_picks(constants, body):
+    assert outcomes(load(body, constants)()) == {1, 2}

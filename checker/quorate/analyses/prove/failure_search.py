@@ -15,8 +15,9 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError
 from quorate.data.proof_results import PossibleFailure, ProofResult
 from quorate.data.reasons.unproved import AssertMayFail, StepMayFail
+from quorate.data.reasons.vacuous import ActionsProvedDead
 from quorate.data.trace import Trace
-from quorate.data.verdict import Inconclusive, Violated
+from quorate.data.verdict import Inconclusive, Vacuous, Violated
 from quorate.host.deadline import Deadline
 from quorate.language.inspection.size_parameters import increment_sizes, size_parameters
 from quorate.language.types import NetworkType
@@ -67,7 +68,9 @@ def require_proved_asserts(result: ProofResult) -> ProofResult:
     # One proof that excludes the failure serves all proofs with the same scope.
     excluded = {proof.scope for proof in proofs if {"assert", "unknown"}.isdisjoint(proof.possible_failures)}
     is_open = any(proof.scope not in excluded for proof in proofs)
-    if result and is_open and any(failure.may_be_assert for failure in result.possible_failures):
+    # An action counts as never taken if its every step fails.
+    is_idle = isinstance(result.verdict, Vacuous) and isinstance(result.verdict.why, ActionsProvedDead)
+    if (result or is_idle) and is_open and any(failure.may_be_assert for failure in result.possible_failures):
         return replace(result, verdict=Inconclusive(AssertMayFail()))
     return result
 

@@ -14,8 +14,9 @@ from quorate.compiler.compile_error import CompileError
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.scope import Lowered, ModelRef, StaticValue
 from quorate.compiler.lowering.values import to_constant
-from quorate.language.code_analysis.call_graph import definition_tree, model_functions, tree_nodes
+from quorate.language.code_analysis.call_graph import definition_tree, model_functions
 from quorate.language.runtime.references import source_name
+from quorate.language.source.parse_cache import parse_file
 
 
 def reject_foreign_constant(ctx: LoweringContext, side: ast.expr, other: ast.expr) -> None:
@@ -44,8 +45,14 @@ def _is_foreign(lowered: Lowered | None) -> bool:
 
 def _is_passed_on(ctx: LoweringContext, name: str) -> bool:
     """Return True if the model does more than compare with a constant. A local or a result may then hold it."""
-    trees = filter(None, map(definition_tree, model_functions(ctx.model)))
-    nodes = [node for tree in trees for node in tree_nodes(tree)]
+    functions = model_functions(ctx.model)
+    trees: list[ast.AST] = [*filter(None, map(definition_tree, functions))]
+    # A table, or the default of a field, may pass it on too.
+    for path in {function.__code__.co_filename for function in functions}:
+        source = parse_file(path)
+        lines = (line for owner in (source.tree, *source.classes.values()) for line in owner.body)
+        trees += [line.value for line in lines if isinstance(line, ast.Assign | ast.AnnAssign) and line.value]
+    nodes = [node for tree in trees for node in ast.walk(tree)]
     sides = [side for node in nodes if isinstance(node, ast.Compare) for side in (node.left, *node.comparators)]
     compared = {item for side in sides for item in _items(side)}
     identifier = name.rpartition(".")[2]

@@ -301,6 +301,8 @@ def _referents(value: Any) -> Iterable[Any]:
             return [value.default_factory]
         case property():
             return [value.fset]
+        case functools.cached_property():
+            return [value.func]
     return contained_values(value) or ()
 
 

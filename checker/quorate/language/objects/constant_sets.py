@@ -7,15 +7,18 @@ collector finds the sets in a constant and `deepcopy` rebuilds it, so no list na
 from __future__ import annotations
 
 import copy
+import dataclasses
 import enum
+import functools
 import gc
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from types import BuiltinMethodType, FunctionType, GeneratorType, MappingProxyType, MethodWrapperType, ModuleType
 from typing import Any, NamedTuple
 
 from quorate.language.code_analysis.containers import reachable
-from quorate.language.objects.python_sets import as_picking, is_python_set
+from quorate.language.objects.python_sets import as_picking, is_python_set, picking_class
 from quorate.language.types import ModelFault
 from quorate.language.types.unordered import ACTIVE_RUN
 
@@ -45,6 +48,27 @@ def copy_constants(constants: list[Any]) -> None:
         for entry in known:
             del _COPIES[id(entry.original)]
     _COPIES.update(_new_copies(objects))
+    for cls in constants:
+        if isinstance(cls, type):
+            _wrap_default_factories(cls)
+
+
+def _wrap_default_factories(cls: type) -> None:
+    """Let the generated `__init__` of a dataclass create sets that pick, since `__post_init__` may read them."""
+    for base in filter(dataclasses.is_dataclass, cls.__mro__):
+        factories = [field.default_factory for field in dataclasses.fields(base) if callable(field.default_factory)]
+        for cell in getattr(vars(base).get("__init__"), "__closure__", None) or ():
+            if any(cell.cell_contents is factory for factory in factories):
+                cell.cell_contents = functools.partial(_default_value, cell.cell_contents)
+
+
+def _default_value(factory: Callable[[], Any]) -> Any:
+    return with_picking_sets(factory())
+
+
+def _is_set_source(value: Any) -> bool:
+    """Return True for a Python set, and for a dict that creates them."""
+    return is_python_set(value) or (isinstance(value, defaultdict) and value.default_factory in (set, frozenset))
 
 
 def copy_of(constant: Any) -> Any:
@@ -82,11 +106,11 @@ def _required(value: Any, copies: dict[int, _Copy]) -> Any:
 
 def _new_copies(objects: list[Any]) -> dict[int, _Copy]:
     """Copy each of the objects that reaches a set, and has no copy yet. The copies share all other parts."""
-    if not any(map(is_python_set, objects)):
+    if not any(map(_is_set_source, objects)):
         return {}
     reached = [reachable([item], _parts) for item in objects if id(item) not in _COPIES]
     # An object reaches more than its parts do, so they precede it.
-    holders = [parts[0] for parts in sorted(reached, key=len) if any(map(is_python_set, parts))]
+    holders = [parts[0] for parts in sorted(reached, key=len) if any(map(_is_set_source, parts))]
     memo = {id(item): copy_of(item) for item in objects}
     for holder in holders:
         del memo[id(holder)]
@@ -100,7 +124,7 @@ def _new_copies(objects: list[Any]) -> dict[int, _Copy]:
     copies = {}
     for holder in holders:
         copied = memo.get(id(holder), holder)
-        has_failed = any(map(is_python_set, reachable([copied], _parts)))
+        has_failed = any(map(_is_set_source, reachable([copied], _parts)))
         copies[id(holder)] = _Copy(holder, _parts(holder), None if has_failed else copied)
     return copies
 
@@ -112,6 +136,8 @@ def _copy(holder: Any, convert: Callable[[Any], Any]) -> Any:
             set.__init__(convert(holder), as_picking(holder, convert))
         case frozenset():
             return as_picking(holder, convert)
+        case defaultdict() if _is_set_source(holder):
+            convert(holder).default_factory = picking_class(holder.default_factory)
         case MappingProxyType():
             return MappingProxyType(*map(convert, _parts(holder)))
         case BuiltinMethodType() | MethodWrapperType():

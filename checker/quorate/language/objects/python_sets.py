@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Iterable, Iterator
+import operator
+from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView
 from typing import Any
 
 from quorate.language.types import ModelFault, untyped_sort_key
@@ -58,6 +59,9 @@ def with_set_methods[T: type](cls: T) -> T:
 
 def _set_method(name: str, method: Callable[..., Any]) -> Callable[..., Any]:
     def call(self: PickingSet, *others: Any) -> Any:
+        if name in ("__and__", "__or__", "__sub__", "__xor__") and isinstance(others[0], KeysView | ItemsView):
+            # The reflected method of the view would iterate over this set.
+            return as_picking(getattr(operator, name)(set(self._members()), others[0]))
         if name.startswith("__") and not isinstance(others[0], set | frozenset):
             return NotImplemented
         result = method(self, *map(self._operand, others))

@@ -93,8 +93,8 @@ class _PickSources(ast.NodeTransformer):
         if not self._only_reads([node]):
             return self.generic_visit(node)
         self._visit_parts(node)
-        _ignore_order(node)
-        return node
+        elements = ast.copy_location(ast.Starred(_collected("set_elements", node), ast.Load()), node)
+        return ast.copy_location(ast.Set([elements]), node)
 
     def _visit_parts(self, items: Items) -> None:
         """Visit the expressions in a comprehension, but not its clauses."""
@@ -158,18 +158,21 @@ def _for_unordered_consumer(call: ast.Call, name: str, items: ast.GeneratorExp |
             result = call_hook("quantify", call, source, _function(test, "__items__"), ast.Constant(name == "any"))
         return result
     if name in ("min", "max", "sorted"):
-        for loop in items.generators:
-            loop.iter = ast.copy_location(ast.Call(_name("__order__", loop.iter), [loop.iter], []), loop.iter)
-        collected = ast.copy_location(ast.ListComp(items.elt, items.generators), items)
-        call.args = [call_hook("comparands", items, _function(collected, "__order__"))]
+        call.args = [_collected("comparands", items)]
+    elif name in ("set", "frozenset"):
+        call.args = [_collected("set_elements", items)]
     else:
-        _ignore_order(items)
+        for loop in items.generators:
+            loop.iter = call_hook("ascending", loop.iter, loop.iter)
     return call
 
 
-def _ignore_order(items: Items) -> None:
+def _collected(hook: str, items: Items) -> ast.expr:
+    """Return the call of a hook that lists the items of a comprehension, and picks their order only if it matters."""
     for loop in items.generators:
-        loop.iter = call_hook("ascending", loop.iter, loop.iter)
+        loop.iter = ast.copy_location(ast.Call(_name("__order__", loop.iter), [loop.iter], []), loop.iter)
+    collected = ast.copy_location(ast.ListComp(items.elt, items.generators), items)
+    return call_hook(hook, items, _function(collected, "__order__"))
 
 
 def _loop_filter(loop: ast.For) -> ast.expr | None:

@@ -49,6 +49,7 @@ from quorate.language.runtime.set_order import (
 )
 from quorate.language.runtime.set_order import comparands as comparands
 from quorate.language.runtime.set_order import quantify as quantify
+from quorate.language.runtime.set_order import set_elements as set_elements
 from quorate.language.type_forms.aliases import running_model, running_state
 from quorate.language.types import Compound, ModelFault, NodeValue, RecordValue, SeqValue, SetValue
 from quorate.language.types.networks import ComparableNetwork
@@ -177,6 +178,8 @@ def _method_or_function(function: Any) -> Any:
     if isinstance(owner, PickingSet) and is_native and name in ("__iter__", "__repr__"):
         # This is `set.__iter__(group)`, which bypasses the subclass.
         return functools.partial(getattr(PickingSet, name), owner)
+    if isinstance(owner, MappingView) and name == "isdisjoint":
+        return lambda other: function(members(other))
     if isinstance(owner, Set):
         return lambda *arguments, **keywords: created(function(*map(_polled, before_change(arguments)), **keywords))
     if isinstance(owner, string.Formatter):
@@ -242,6 +245,9 @@ def in_place_operand(target: Any, operand: Any) -> Any:
     if type(target) is list and isinstance(operand, containers.PlainList):
         # Python would prefer the operand's `__radd__`, which returns a new list.
         return list(operand)
+    if isinstance(target, MappingView) and isinstance(operand, Set):
+        # The view would iterate over the set, although the result does not depend on its order.
+        return set(members(operand))
     if isinstance(target, list | deque):
         return list(operand) if isinstance(operand, SeqValue) else _polled(operand)
     return operand.copy() if isinstance(target, set) and isinstance(operand, SetValue) else operand

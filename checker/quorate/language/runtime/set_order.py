@@ -7,13 +7,17 @@ function gets every order from the collection itself.
 from __future__ import annotations
 
 import operator
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from itertools import pairwise
 from typing import Any
 
 from quorate.language.objects.python_sets import as_picking
 from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
+from quorate.language.types.python_classes import fields_of, is_data_object
 from quorate.language.types.unordered import Comprehension, Unordered, pick_first, picked_elements
+
+type Collector = Callable[[Callable[[Any], Any]], list[Any]]
+"""A list comprehension, as a function of the function through which it passes each of its sources."""
 
 
 class UnorderedMessages(Iterator[Any], Unordered):
@@ -63,11 +67,22 @@ def quantify(source: Any, test: Comprehension, stops_at: bool) -> bool:
     return stops_at if endings else not stops_at
 
 
-def comparands(collect: Callable[[Callable[[Any], Any]], list[Any]]) -> list[Any]:
-    """Return the list for `min`, `max` or `sorted`. `collect` builds it, and passes each source through its argument.
+def comparands(collect: Collector) -> list[Any]:
+    """Return the list for `min`, `max` or `sorted`, whose order matters only if items tie or cannot be compared."""
+    return _collected(collect, lambda items: _is_totally_ordered(items, None))
 
-    The order of the sources matters only if some items tie or cannot be compared.
-    """
+
+def set_elements(collect: Collector) -> list[Any]:
+    """Return the list for a new set, whose order matters only if equal items differ, since the set keeps the first."""
+
+    def has_no_rivals(items: list[Any]) -> bool:
+        first: dict[Any, Any] = {}
+        return all(_are_alike(first.setdefault(item, item), item) for item in items if isinstance(item, Hashable))
+
+    return _collected(collect, has_no_rivals)
+
+
+def _collected(collect: Collector, ignores_order: Callable[[list[Any]], bool]) -> list[Any]:
     orderless = []
 
     def in_ascending_order(source: Any) -> Any:
@@ -75,7 +90,7 @@ def comparands(collect: Callable[[Callable[[Any], Any]], list[Any]]) -> list[Any
         return ascending(source)
 
     items = collect(in_ascending_order)
-    return collect(in_any_order) if any(orderless) and not _is_totally_ordered(items, None) else items
+    return collect(in_any_order) if any(orderless) and not ignores_order(items) else items
 
 
 def set_comparands(source: Any, key: Callable[[Any], Any] | None) -> Iterable[Any]:
@@ -87,10 +102,21 @@ def set_comparands(source: Any, key: Callable[[Any], Any] | None) -> Iterable[An
 def _is_totally_ordered(items: list[Any], key: Callable[[Any], Any] | None) -> bool:
     try:
         if key is None:
-            return all(low <= high for low, high in pairwise(sorted(items)))
+            return all(low < high or _are_alike(low, high) for low, high in pairwise(sorted(items)))
         return all(low < high for low, high in pairwise(sorted(map(key, items))))
     except TypeError:
         return False
+
+
+def _are_alike(left: Any, right: Any) -> bool:
+    """Return True if no code can tell two values apart. The `==` of a user's class may ignore a field."""
+    if left is right or type(left) is not type(right):
+        return bool(left == right)
+    if isinstance(left, tuple | list):
+        return len(left) == len(right) and all(map(_are_alike, left, right))
+    if is_data_object(left):
+        return _are_alike(list(fields_of(left).values()), list(fields_of(right).values()))
+    return type(left).__module__.partition(".")[0] in ("builtins", "quorate") and bool(left == right)
 
 
 def ranked(source: Any) -> Any:

@@ -176,6 +176,26 @@ def test_an_action_in_cpython_is_uncompared_after_an_edit_of_an_imported_constan
     assert run_suite(quorate) == Exit.INCONCLUSIVE
 
 
+def test_two_data_files_cannot_exchange_their_contents(quorate):
+    Path("a.txt").write_text("list")
+    Path("b.txt").write_text("tuple")
+    constants = 'T, U = ([0] if Path(name).read_text() == "list" else (0,) for name in ("a.txt", "b.txt"))'
+    record_baseline(quorate, constants, "not isinstance(T, list)")
+    Path("a.txt").write_text("tuple")
+    Path("b.txt").write_text("list")
+    assert run_suite(quorate) == Exit.INCONCLUSIVE
+
+
+def test_a_method_that_computes_a_constant_counts_as_one(quorate):
+    record_baseline(quorate, "", "self.on")
+    method = "    @staticmethod\n    def make():\n        return [0]\n\n    @action"
+    Path("m.py").write_text(Path("m.py").read_text().replace("    @action", method) + "T = M.make()\n")
+    edit_model("(self.on or", "(not isinstance(T, list) or")
+    assert run_suite(quorate, "--update") == Exit.HOLDS
+    edit_model("return [0]", "return (0,)")
+    assert run_suite(quorate) == Exit.INCONCLUSIVE
+
+
 def test_a_data_file_counts_as_a_constant(quorate):
     Path("kind.txt").write_text("list")
     record_baseline(quorate, 'T = [0] if Path("kind.txt").read_text() == "list" else (0,)', "not isinstance(T, list)")

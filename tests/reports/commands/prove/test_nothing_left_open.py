@@ -80,6 +80,17 @@ class Bitmap(Model):
         return old.members <= new.members
 
 
+class Overflowing(Bitmap):
+    @action(s=Bitmap.Server)
+    def join(self, s):
+        self.members.add(s)
+
+    @action
+    def overflow(self):
+        require(len(self.members) > 7)
+        assert False
+
+
 class Joined(Bitmap):
     @action(s=Bitmap.Server)
     def join(self, s):
@@ -183,3 +194,7 @@ def test_a_suite_falls_back_to_the_default_size_unless_it_requires_any():
     default, general = sorted(run_suite(workers=1).outcomes, key=lambda outcome: len(outcome.check.parameters))
     assert (default.exit_code, default.proof.scope.free) == (Exit.HOLDS, ())
     assert general.exit_code == Exit.INCONCLUSIVE
+
+
+def test_an_action_that_always_fails_is_not_called_dead(quorate):
+    assert quorate("prove", "m.py:Overflowing", "--workers", "1").code == Exit.INCONCLUSIVE

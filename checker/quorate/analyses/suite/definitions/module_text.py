@@ -7,8 +7,9 @@ The methods have fingerprints of their own. Comments, layout and docstrings do n
 from __future__ import annotations
 
 import ast
+import os
 import sys
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from pathlib import Path
 
 from quorate.host.digest import digest
@@ -41,15 +42,24 @@ def module_digest(model: Model) -> str:
     loaded = {name: file for record in records for name, file in record.files.items()}
     loaded = {name: file for name, file in loaded.items() if SHIPPED_PACKAGES.isdisjoint(file.path.parts)}
     files = [loaded.pop(name) for module in modules if (name := module.get("__file__")) in loaded]
-    texts = []
+    trees = {}
     for file in files:  # the list grows
-        tree = ast.parse(file.text)
+        tree = trees[file.path] = ast.parse(file.text)
         imported = _imported_names(tree)
         files += [loaded.pop(name) for name in list(loaded) if _module_name(loaded[name].path) in imported]
-        texts.append(_without_methods(tree, {cls.__name__ for cls in classes}))
-    code = "\0".join(sorted(set(texts)))
-    data = {str(content) for record in records for path, content in record.data.items() if path.stem in code}
-    return digest(ascii([code, sorted(data)]))[:16]
+    _remove_methods(trees.values(), {cls.__name__ for cls in classes}, _fingerprinted_names(model))
+    contents = {path: ast.unparse(tree) for path, tree in trees.items()}
+    code = "\0".join(contents.values())
+    contents |= {path: str(data) for record in records for path, data in record.data.items() if path.stem in code}
+    # The names count, since two files may exchange their contents, but the project may move.
+    named = sorted((os.path.relpath(path, files[0].path.parent), text) for path, text in contents.items())
+    return digest(ascii(named))[:16]
+
+
+def _fingerprinted_names(model: Model) -> set[str]:
+    properties = (*model._meta.model_properties(), *model._meta.constraints())
+    functions = [action.body for action in model._meta.actions] + [f for prop in properties for f in prop.functions]
+    return {function.__name__ for function in functions}
 
 
 def _imported_names(tree: ast.Module) -> set[str]:
@@ -62,12 +72,21 @@ def _module_name(path: Path) -> str:
     return path.parent.name if path.stem == "__init__" else path.stem
 
 
-def _without_methods(tree: ast.Module, classes: Collection[str]) -> str:
-    for node in ast.walk(tree):
+def _remove_methods(trees: Iterable[ast.Module], classes: Collection[str], fingerprinted: Collection[str]) -> None:
+    """Remove the docstrings, and the methods of the model's `classes` that cannot compute a constant."""
+    nodes = [node for tree in trees for node in ast.walk(tree)]
+    bodies = [node.body for node in nodes if isinstance(node, ast.ClassDef) and node.name in classes]
+    methods = {line for body in bodies for line in body if isinstance(line, ast.FunctionDef)}
+    remaining = set(nodes).difference(*map(ast.walk, methods))
+    while remaining:
+        names = {getattr(node, "id", None) or getattr(node, "attr", None) for node in remaining}
+        named = {method for method in methods if method.name in names and method.name not in fingerprinted}
+        methods -= named
+        remaining = {node for method in named for node in ast.walk(method)}
+    for node in nodes:
         if isinstance(node, ast.Module | ast.ClassDef | ast.FunctionDef):
-            is_model = isinstance(node, ast.ClassDef) and node.name in classes
-            code = (line for line in node.body if not (is_model and isinstance(line, ast.FunctionDef)))
-            node.body = [
-                line for line in code if not isinstance(line, ast.Expr) or type(line.value) is not ast.Constant
-            ]
-    return ast.unparse(tree)
+            node.body = [line for line in node.body if line not in methods and not _is_docstring(line)]
+
+
+def _is_docstring(line: ast.stmt) -> bool:
+    return isinstance(line, ast.Expr) and isinstance(line.value, ast.Constant)
