@@ -63,9 +63,12 @@ class InterpretedAction(ir.ActionIR):
 class InterpretedCondition(ir.PropertyIR):
     """A property, a constraint or a predicate of a temporal property, without code."""
 
+    table: int = 0
+
 
 def has_stubs(system: ir.System) -> bool:
-    parts = (*system.actions, *system.properties, *system.constraints)
+    temporal = (condition for prop in system.temporal for condition in prop.conditions)
+    parts = (*system.actions, *system.properties, *system.constraints, *temporal)
     return any(isinstance(part, InterpretedAction | InterpretedCondition) for part in parts)
 
 

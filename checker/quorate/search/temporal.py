@@ -22,6 +22,7 @@ from quorate.language.types import NodeType
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.engine import SearchEngine
 from quorate.search.limits import StopAtLimit, limiting_steps, run_until_stopped
+from quorate.search.symmetry.reduction import NotSymmetric
 
 CAN_BUILD_QUOTIENT = sys.platform != "emscripten"
 """False in a browser, whose substitute for NumPy has only one-dimensional arrays."""
@@ -119,7 +120,11 @@ class TemporalChecker:
             self.peak_bytes = max(self.peak_bytes, search.memory_bytes + liveness.graph.memory_bytes)
             for index in indices:
                 try:
-                    verdict, fairness = liveness.check_property(index)
+                    with search.checking_symmetry():
+                        verdict, fairness = liveness.check_property(index)
+                except NotSymmetric:
+                    self.unreduced[index] = "property"
+                    continue
                 except NeedsFullGraph:
                     self.unreduced[index] = "fairness"
                     continue

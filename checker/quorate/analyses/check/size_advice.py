@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from quorate.analyses.cover.refusals import validate_cover_model
+from quorate.analyses.cover.refusals import first_plan, validate_cover_model
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import QuorateError, UsageError
 from quorate.data.reasons.size_advice import LimitLateMessages, LowerBounds, SizeAdvice
@@ -14,7 +14,6 @@ from quorate.language.network_options import option_error
 from quorate.language.networks import PruningNetworkType
 from quorate.language.properties.base import Property
 from quorate.language.types import NetworkType
-from quorate.search.cover.plan import plan_covering
 
 LATE_BOUNDS = (0, 1)
 
@@ -54,13 +53,11 @@ def lower_values(model: Model) -> dict[str, range]:
 
 def _obstacle(build: ModelBuild, selected: Sequence[Property]) -> str | None:
     model = build.model
-    if (fallback := build.fallback(selected)) is not None:
-        return None if fallback.note is None else fallback.note.message
     if not any(isinstance(kind, NetworkType) for kind in model._meta.variables.values()):
         return None
     if refusal := _cover_refusal(build, selected):
         return f"{refusal}."
-    kept = plan_covering(model, build.system(selected)).kept
+    kept = first_plan(build, selected).kept
     return f"Covering cannot reduce {kept[0].name}: {kept[0].reason()}." if kept else None
 
 

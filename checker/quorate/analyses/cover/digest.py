@@ -13,7 +13,6 @@ from quorate.codegen.native.primitives import set_bits
 from quorate.codegen.packing.buffers import join_words, split_words
 from quorate.codegen.packing.layout import cell_layout, state_layout
 from quorate.language.types import MapType, Type
-from quorate.search.cover.accesses import find_accesses
 from quorate.search.cover.layout import CoverLayout
 from quorate.search.cover.search import CoveringSearch
 from quorate.search.state_digest import StateHasher
@@ -36,7 +35,7 @@ def digest_observed_values(search: CoveringSearch, cache_dir: Path | None) -> st
 def _projection(layout: CoverLayout) -> tuple[tuple[tuple[str, Type], ...], list[tuple[int, int, int]]]:
     """Return a variable for each observed cell, and the masks of a key, each with its old and its new offset."""
     plan = layout.plan
-    read = {access.cell for prop in plan.system.properties for access in find_accesses(plan.system, prop)}
+    read = {cell for cell, uses in plan.uses.items() if any(use.part in plan.system.properties for use in uses)}
     # All message types of a network with a capacity share its bits.
     cells = {mask: cell for cell in plan.cells if cell in read and (mask := layout.cell_mask(cell, None))}.values()
     kinds: dict[str, Type] = {}

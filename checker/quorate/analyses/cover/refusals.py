@@ -12,10 +12,11 @@ from quorate.data.errors import Span, UsageError, join_names
 from quorate.host import shell
 from quorate.language.fair_loss import fair_loss_networks
 from quorate.language.inspection.sparse_networks import reject_sparse_networks, sparse_networks
+from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_steps import UNCAUGHT
 from quorate.language.types import version_types
-from quorate.search.cover.plan import plan_covering
+from quorate.search.cover.plan import CoverPlan, plan_covering
 from quorate.search.options import SearchOptions
 
 USE_EXACT = "use --strategy exact"
@@ -33,7 +34,9 @@ def _obstacle(build: ModelBuild, prop: Property) -> str | None:
     model = build.model
     if prop.kind not in LIVENESS_KINDS or any(spec.where is not None for spec in model._meta.fairness):
         return f"it decides only safety, and {join_names(LIVENESS_KINDS)} under fairness without where="
-    if fair_loss_networks(model._meta.variables) and build.fallback([prop]) is None:
+    if build.fallback([prop]) is not None:
+        return "it decides liveness only if all code compiles"
+    if fair_loss_networks(model._meta.variables):
         try:
             local_graph_plan(model, build.system([prop]))
         except UsageError as error:
@@ -66,22 +69,37 @@ def validate_cover_model(build: ModelBuild, selected: Sequence[Property]) -> Non
     for name, kind in build.model._meta.variables.items():
         if version_types(kind):
             raise refusal(f"the Version in {name}", declaration_span(build.model, name))
-    if (fallback := build.fallback(selected)) is not None:
-        detail = "" if fallback.note is None else f": {fallback.note.message}"
-        raise UsageError(f"--strategy cover needs compiled code{detail}", hint=f"rewrite that code, or {USE_EXACT}")
+    fallback = build.fallback(selected)
+    if fallback is not None and fallback.system.temporal:
+        raise refusal("liveness beside code that runs in CPython", None)
     # The warnings about these two need the states and the condition coverage of the exact search.
     if (late := build.model._meta.late_bound) is not None:
         raise refusal("late=", late.span)
-    for site in build.system(selected).sites:
+    for site in (build.system(selected) if fallback is None else fallback.system).sites:
         if site.kind.startswith(UNCAUGHT):
             raise refusal("a transaction that may end in an uncaught error", site.span)
-    if sparse := sparse_networks(build.model):
-        system = build.system(selected)
-        liveness = [local_graph_plan(build.model, system)] if system.temporal else []
-        for plan in plan_covering(build.model, system), *liveness:
-            if not plan.reduces_whole(sparse):
-                kept = plan.kept_of(sparse)
-                reject_sparse_networks(build.model, f"covering cannot reduce {kept.name}: {kept.reason()}")
+    if sparse_networks(build.model):
+        plan = first_plan(build, selected)
+        validate_plan(build.model, plan)
+        if plan.system.temporal:
+            validate_plan(build.model, local_graph_plan(build.model, build.system(selected)))
+
+
+def validate_plan(model: Model, plan: CoverPlan) -> None:
+    """Raise an error if a plan keeps the messages of a network that has too many for that."""
+    if not plan.reduces_whole(sparse := sparse_networks(model)):
+        kept = plan.kept_of(sparse)
+        reject_sparse_networks(model, f"covering cannot reduce {kept.name}: {kept.reason()}")
+
+
+def first_plan(build: ModelBuild, selected: Sequence[Property]) -> CoverPlan:
+    """Return the plan with which a covering search starts. It assumes that code in CPython only sends."""
+    if (fallback := build.fallback(selected)) is None:
+        return plan_covering(build.model, build.system(selected))
+    from quorate.search.cover.footprints import Footprints
+    from quorate.search.python_parts.runs import Runs
+
+    return Footprints(Runs(build.model, fallback)).plan()
 
 
 def covering_applies(build: ModelBuild, selected: Sequence[Property]) -> bool:
@@ -90,7 +108,7 @@ def covering_applies(build: ModelBuild, selected: Sequence[Property]) -> bool:
         validate_cover_model(build, selected)
     except UsageError:
         return False
-    return bool(plan_covering(build.model, build.system(selected)).channels)
+    return bool(first_plan(build, selected).channels)
 
 
 def refusal(subject: str, span: Span | None) -> UsageError:

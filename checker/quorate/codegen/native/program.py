@@ -76,6 +76,11 @@ class NativeProgram:
             raise error
         return self.view(result, kinds["return"])
 
+    def abort(self, error: BaseException) -> None:
+        """Unwind the running code as soon as it regains control, and raise the first such error from `call`."""
+        self._error = self._error or error
+        self._heap.is_unwinding = True
+
     def reference_to(self, address: int) -> int:
         """Return the reference to an array, which may lie outside the heap."""
         return (address - self._memory.address) // 8
@@ -160,8 +165,7 @@ class NativeProgram:
             try:
                 return function(*arguments) or 0
             except BaseException as error:  # noqa: BLE001 - `call` raises it again
-                self._error = error
-                self._heap.is_unwinding = True
+                self.abort(error)
                 return 0
 
         parameters = inspect.signature(function).parameters

@@ -14,7 +14,7 @@ from quorate.codegen.packing.buffers import join_words
 from quorate.codegen.packing.codec import decode, encode
 from quorate.codegen.packing.layout import cell_layout, field_offset, occupied_bits, slot_type, state_layout
 from quorate.language.types import BoolType, IntType, NodeType, Type
-from quorate.search.cover.accesses import AccessedCell, cells_of
+from quorate.search.cover.accesses import AccessedCell, actor_type, cells_of
 from quorate.search.cover.engine.model_code import CHANNEL_BITS
 from quorate.search.cover.plan import CoverPlan, type_of
 from quorate.search.cover.round_plan import RoundPlan
@@ -67,18 +67,8 @@ class CoverLayout:
     # -- masks
 
     def cell_mask(self, cell: AccessedCell, rank: int | None) -> int:
-        """Return the bits of a cell. In a per-actor map, `rank` selects one entry, and None all of them."""
-        name = self.system.variables[cell.variable][0]
-        kind: Any = self.system.variables[cell.variable][1]
-        part = self.plan.cells[cell]
-        offsets, size = [0], occupied_bits(kind)
-        if self.plan.owner_type(cell) is not None:
-            inner = field_offset(kind.value_type, cell.part) if isinstance(cell.part, str) else 0
-            ranks = range(kind.key_type.cardinality) if rank is None else [rank]
-            offsets, size = [cell_layout(kind).offset(entry) + inner for entry in ranks], occupied_bits(part)
-        elif isinstance(cell.part, int) and kind.has_bits:
-            offsets, size = [kind.element.offsets[part.name]], part.cardinality
-        return sum((1 << size) - 1 << self.local.offsets[name] + offset for offset in offsets)
+        name, kind = self.system.variables[cell.variable]
+        return bits_of_cell(kind, cell, rank) << self.local.offsets[name]
 
     def mask(self, cells: Iterable[AccessedCell], rank: int | None = None) -> int:
         return functools.reduce(operator.or_, (self.cell_mask(cell, rank) for cell in set(cells)), 0)
@@ -101,13 +91,17 @@ class CoverLayout:
     def split(self, state: Sequence[int]) -> tuple[int, list[int]]:
         """Return the local state of a packed state, and the codes of its messages that are compared by inclusion."""
         packed = join_words(state)
-        local = 0
-        for offset, mask, local_offset in self._local_fields:
-            local |= (packed >> offset & mask) << local_offset
         codes = []
         for network, offset, mask in self._network_fields:
             codes += self._codes_in(network, packed >> offset & mask)
-        return local & self.kept_bits, codes
+        return self.to_local(packed) & self.kept_bits, codes
+
+    def to_local(self, packed: int) -> int:
+        """Move the bits of a state, or of a mask, to their places in a local state. `to_full` is the inverse."""
+        return sum((packed >> offset & mask) << local_offset for offset, mask, local_offset in self._local_fields)
+
+    def to_full(self, local: int) -> int:
+        return sum((local >> local_offset & mask) << offset for offset, mask, local_offset in self._local_fields)
 
     @functools.cached_property
     def _local_fields(self) -> list[tuple[int, int, int]]:
@@ -152,6 +146,20 @@ class CoverLayout:
         if cell not in self.plan.channels:
             return 0
         return encode(message._type, message) << CHANNEL_BITS | self.plan.channels.index(cell) + 1
+
+
+def bits_of_cell(kind: Any, cell: AccessedCell, rank: int | None) -> int:
+    """Return the bits of a cell within its variable. In a per-actor map, `rank` selects one entry, and None all."""
+    if actor_type(kind) is not None:
+        is_field = isinstance(cell.part, str)
+        part = kind.value_type.fields[cell.part] if is_field else kind.value_type
+        inner = field_offset(kind.value_type, str(cell.part)) if is_field else 0
+        ranks = range(kind.key_type.cardinality) if rank is None else [rank]
+        return sum(_mask_of(part) << cell_layout(kind).offset(entry) + inner for entry in ranks)
+    if isinstance(cell.part, int) and kind.has_bits:
+        message = kind.element.options[cell.part]
+        return int((1 << message.cardinality) - 1 << kind.element.offsets[message.name])
+    return _mask_of(kind)
 
 
 def _mask_of(kind: Type) -> int:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping
 from functools import partial
+from types import MappingProxyType
 from typing import NamedTuple
 
 from quorate.codegen.packing.layout import width
@@ -12,6 +13,7 @@ from quorate.compiler import ir
 from quorate.compiler.check_declarations import declaration_span
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.losses import with_idle_losses
+from quorate.compiler.stubs import InterpretedAction, InterpretedCondition
 from quorate.data.covering import KeptMessages
 from quorate.data.errors import Span
 from quorate.language.fair_loss import fair_loss_networks
@@ -42,22 +44,33 @@ class CellUse(NamedTuple):
 class CoverPlan:
     """The way in which the covering search treats each cell of a system.
 
-    `declared` has the types of the model's variables, and `span_of` locates a member of the model.
+    `declared` has the types of the model's variables, and `span_of` locates a member of the model. `footprints` has the
+    accesses of the stubs that their IR does not show, by table.
     """
 
-    def __init__(self, system: ir.System, declared: Mapping[str, Type], span_of: Callable[[str], Span | None]) -> None:
+    def __init__(
+        self,
+        system: ir.System,
+        declared: Mapping[str, Type],
+        span_of: Callable[[str], Span | None],
+        footprints: Mapping[int, list[CellAccess]] = MappingProxyType({}),
+    ) -> None:
+        def accesses_of(part: ir.ActionIR | ir.PropertyIR) -> list[CellAccess]:
+            is_stub = isinstance(part, InterpretedAction | InterpretedCondition)
+            return find_accesses(system, part) + (footprints.get(part.table, []) if is_stub else [])
+
         self.system = system
         self.span_of = span_of
         self.cells = {cell: kind for n in range(len(system.variables)) for cell, kind in cells_of(system, n).items()}
-        self.accesses = [find_accesses(system, action) for action in system.actions]
-        self.actors = [_choose_actor(accesses) for accesses in self.accesses]
+        self.accesses = list(map(accesses_of, system.actions))
+        self.actors = [choose_actor(accesses) for accesses in self.accesses]
         """The actor of each action, in terms of its arguments. None is the one actor of all other actions."""
         self.uses = defaultdict[AccessedCell, list[CellUse]](list)
         for action, actor, accesses in zip(system.actions, self.actors, self.accesses, strict=True):
             for access in accesses:
                 self.uses[access.cell].append(CellUse(action, actor, access))
         for prop in (*system.properties, *system.constraints):
-            for access in find_accesses(system, prop):
+            for access in accesses_of(prop):
                 self.uses[access.cell].append(CellUse(prop, None, access))
         networks = {n: kind for n, kind in enumerate(declared.values()) if isinstance(kind, NetworkType)}
         self.channels: list[AccessedCell] = []
@@ -162,6 +175,10 @@ class CoverPlan:
         uses = self.uses[cell]
         return bool(uses) and not self.foreign_uses(cell) and all(isinstance(use.part, ir.ActionIR) for use in uses)
 
+    def is_used_by_stub(self, cell: AccessedCell) -> bool:
+        """Return True if the IR does not show all that the steps do with a cell."""
+        return any(isinstance(use.part, InterpretedAction) for use in self.uses[cell])
+
     def _is_role(self, cell: AccessedCell) -> bool:
         writes = ((access, actor) for _, actor, access in self.uses[cell] if access.mode != "read")
         return can_be_role(self.cells[cell]) and all(is_at_actor(access, actor) for access, actor in writes)
@@ -175,24 +192,30 @@ class CoverPlan:
         ]
         for cell in private:
             kind = self.cells[cell]
-            if cell in roles or zero_names_a_node(kind):
+            if cell in roles or zero_names_a_node(kind) or self.is_used_by_stub(cell):
                 continue
             for role in (role for role in roles if self.owner_type(role) == self.owner_type(cell)):
+                if self.is_used_by_stub(role):
+                    continue
                 relevant = [step for step, accessed in steps if cell in accessed or role in accessed]
                 if values := dead_roles(relevant, cell, kind, role, self.cells[role].cardinality):
                     yield DeadField(cell, role, values)
 
 
-def plan_covering(model: Model, system: ir.System) -> CoverPlan:
+def plan_covering(
+    model: Model, system: ir.System, footprints: Mapping[int, list[CellAccess]] = MappingProxyType({})
+) -> CoverPlan:
     """Return the plan for a system of a model."""
     variables = model._meta.variables
     span_of = partial(declaration_span, model)
     # The loss of a channel's message leads to a covered state, so the search need not take it.
-    plan = CoverPlan(with_idle_losses(system, variables), variables, span_of)
-    return plan if plan.reduces_whole(fair_loss_networks(variables)) else CoverPlan(system, variables, span_of)
+    plan = CoverPlan(with_idle_losses(system, variables), variables, span_of, footprints)
+    return (
+        plan if plan.reduces_whole(fair_loss_networks(variables)) else CoverPlan(system, variables, span_of, footprints)
+    )
 
 
-def _choose_actor(accesses: Collection[CellAccess]) -> ir.Expr | None:
+def choose_actor(accesses: Collection[CellAccess]) -> ir.Expr | None:
     """Return the key at which an action does most of its work. Any choice is sound."""
     weights = Counter[ir.Expr]()
     for access in accesses:

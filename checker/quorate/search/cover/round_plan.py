@@ -57,7 +57,8 @@ def plan_rounds(plan: CoverPlan) -> RoundPlan | RoundObstacle | None:
     if not variables:
         return None
     shared = [cell for cell in plan.cells if _is_changed(plan, cell) and plan.foreign_uses(cell)]
-    budgets = {cell: budget for cell in shared if (budget := _as_budget(plan.system, cell.variable))}
+    compiled = [cell for cell in shared if not plan.is_used_by_stub(cell)]
+    budgets = {cell: budget for cell in compiled if (budget := _as_budget(plan.system, cell.variable))}
     if obstacle := next(_obstacles(plan, shared, budgets), None):
         return obstacle
     receivers = {type_of(plan.actors[n]) for n, action in enumerate(plan.system.actions) if action.receives is not None}
@@ -107,7 +108,7 @@ def _obstacles(
         uses = plan.uses[cell]
         if cell in plan.channels:
             offending = [use for use in uses if use.access.mode == "discard"]
-        elif cell in budgets or _is_history(plan.system, cell.variable):
+        elif cell in budgets or (not plan.is_used_by_stub(cell) and _is_history(plan.system, cell.variable)):
             offending = [use for use in uses if use.is_by_step_invariant]
         else:
             offending = plan.foreign_uses(cell)

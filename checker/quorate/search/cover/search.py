@@ -13,7 +13,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate.codegen.llvm.jit import compile_module
+from quorate.codegen.llvm.jit import CompiledModule, compile_module
 from quorate.codegen.native.primitives import Words
 from quorate.codegen.native.program import WORD, NativeProgram
 from quorate.codegen.packing.buffers import join_words, split_words
@@ -86,21 +86,34 @@ class CoveringSearch:
         on_growth: Callable[[int], None] = lambda size: None,
     ) -> None:
         self.initial = initial
-        rounds = plan_rounds(plan) if self.may_use_rounds else None
-        self.round_obstacle = rounds if isinstance(rounds, RoundObstacle) else None
-        self.layout = CoverLayout(plan, _generators(nodes), rounds if isinstance(rounds, RoundPlan) else None)
         self._cache_dir = cache_dir
         self.poll = poll
         self._on_growth = on_growth
+        self._ahead: Future[bool] | None = None
+        self._follow(plan, nodes)
+        self._start(FIRST_MESSAGE_ROOM)
+
+    def _follow(self, plan: CoverPlan, nodes: Sequence[NodeType]) -> None:
+        """Lay out the local states of a plan, and compile its steps."""
+        self.nodes = nodes
+        rounds = plan_rounds(plan) if self.may_use_rounds else None
+        self.round_obstacle = rounds if isinstance(rounds, RoundObstacle) else None
+        self.layout = CoverLayout(plan, _generators(nodes), rounds if isinstance(rounds, RoundPlan) else None)
         source = SystemSource(emit_model_code, self.layout.system, self.layout.shapes)
-        self._compile = functools.partial(compile_module, source, cache_dir, unroll=False)
+        self._compile = functools.partial(compile_module, source, self._cache_dir, unroll=False)
         self._code = self._compile(quick=True)
         possible = 1 + sum(plan.cells[cell].cardinality for cell in plan.channels)
         self._max_room = -(-possible // 64)
-        self._ahead: Future[bool] | None = None
-        self._start(FIRST_MESSAGE_ROOM)
+
+    def _link(self, code: CompiledModule) -> None:
+        """Connect the stubs in the model's code to their tables. Here there are none."""
+
+    @property
+    def memory_bytes(self) -> int:
+        return self.program.memory_bytes
 
     def _start(self, message_room: int) -> None:
+        self._link(self._code)
         functions: list[Any] = [self._code.address(name) for name in FUNCTION_NAMES]
         code = ModelCode(self.layout.local.words, len(self.layout.swaps), _PollPacer(self.poll), *functions)
         self.program = NativeProgram(self.entry_points, self._cache_dir)
@@ -199,6 +212,7 @@ class CoveringSearch:
             self.program.optimize()
         if self._code.quick and self._code.optimize_seconds < min(code.calls / CALLS_PER_SAVED_SECOND, limit):
             self._code = self._compile(quick=False)
+            self._link(self._code)
             for name in FUNCTION_NAMES:
                 setattr(code, name, self._code.address(name))
         return time.perf_counter() - start

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from typing import Any, NamedTuple
 
-from quorate.codegen import collections
+from quorate.codegen import collections, stubs
 from quorate.codegen.context import EmitFrame
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
 from quorate.codegen.llvm.module import I8, I64, POINTER, Function, Module, Value, i64
@@ -23,6 +23,7 @@ from quorate.codegen.statements import consume_message, dequeue, new_context
 from quorate.codegen.units import load_site
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import locals_read
+from quorate.compiler.stubs import InterpretedAction
 from quorate.language.types import MapType, NodeType, Type
 from quorate.search.cover.accesses import AccessedCell, is_message_set
 from quorate.search.cover.engine import model_code as abi
@@ -145,7 +146,11 @@ class _LocalStepEmitter:
                 self.ctx.assign_local(choice.slot, value)
                 unbound.discard(choice.slot)
                 self.next_step = loops.enter_context(b.region("choice"))
-            self.emit_step(queue)
+            outcome = None
+            if isinstance(self.action, InterpretedAction):
+                outcome = loops.enter_context(stubs.each_outcome(self.ctx, self.action, self.old))
+                self.next_step = loops.enter_context(b.region("outcome"))
+            self.emit_step(queue, outcome)
         b.ret(self.record.get())
         b.finish()
         return b.function
@@ -164,7 +169,7 @@ class _LocalStepEmitter:
             with self.ctx.each_element(network, domain.option) as message:
                 yield None, message
 
-    def emit_step(self, queue: PackedRef | None) -> None:
+    def emit_step(self, queue: PackedRef | None, outcome: Value | None) -> None:
         b = self.b
         ctx = self.ctx
         copy_words(b, self.new, self.old, ctx.layout.words)
@@ -179,7 +184,10 @@ class _LocalStepEmitter:
             choice: Any = self.action.choices[0]
             message = ctx.emit(ir.Local(choice.domain.type, choice.slot))
             consume_message(ctx, ctx.variable_ref(self.action.receives, 0), message, choice.domain.option)
-        ctx.emit_statements(self.action.body)
+        if isinstance(self.action, InterpretedAction) and outcome is not None:
+            stubs.apply_outcome(ctx, self.action, outcome)
+        else:
+            ctx.emit_statements(self.action.body)
         for word in each_word(b, ctx.layout.words):
             self.put(b.add(as_value(word), i64(abi.SUCCESSOR)), b.load_at(self.new, word))
         self.end_step(abi.TAKEN, ir.NO_SITE)

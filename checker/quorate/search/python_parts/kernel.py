@@ -3,19 +3,26 @@
 from __future__ import annotations
 
 import functools
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
-from quorate.codegen.kernel import Kernel, build_kernel
+from quorate.codegen.kernel import Kernel, PythonCost, build_kernel
 from quorate.codegen.llvm.jit import CompiledModule
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.fallback import Fallback
 from quorate.execution.pick_orders import can_be_deadlock
+from quorate.language.types import NodeType
 from quorate.search.python_parts.runs import Runs
 from quorate.search.python_parts.tables import Tables
 
 
-def build_mixed_kernel(build: ModelBuild, fallback: Fallback, *, with_deliveries: bool) -> Kernel:
-    runs = Runs(build.model, fallback)
+def build_mixed_kernel(
+    build: ModelBuild, fallback: Fallback, beside: Kernel | None, *, with_deliveries: bool
+) -> Kernel:
+    runs = (
+        beside.runs if isinstance(beside, MixedKernel) and beside.fallback is fallback else Runs(build.model, fallback)
+    )
     kernel_type = functools.partial(MixedKernel, Tables(fallback.system, runs, runs.run, build.cache_dir))
     return build_kernel(fallback.system, build.cache_dir, with_deliveries=with_deliveries, kernel_type=kernel_type)
 
@@ -29,6 +36,8 @@ class MixedKernel(Kernel):
         self.tables = tables
         self.runs = tables.runs
         self.fallback = tables.runs.fallback
+        self._checked: tuple[tuple[NodeType, ...], int] = ((), 0)
+        """The nodes for which all entries of the tables were checked, while these had made this many misses."""
         super().__init__(*arguments)
 
     @property
@@ -37,8 +46,28 @@ class MixedKernel(Kernel):
         return super().optimize_seconds + self.tables.python_seconds if self.code.quick else 0.0
 
     @property
-    def table_bytes(self) -> int:
-        return self.tables.memory_bytes + self.runs.memory_bytes
+    def python_cost(self) -> PythonCost:
+        tables = self.tables
+        return PythonCost(tables.run_count, tables.python_seconds, tables.memory_bytes + self.runs.memory_bytes)
+
+    @contextmanager
+    def checking_symmetry(self, nodes: tuple[NodeType, ...]) -> Iterator[None]:
+        tables = self.tables
+        if not nodes:
+            # If this search runs within a reduced one, the entries that it adds are still checked.
+            yield
+            return
+        from quorate.search.python_parts.orbits import OrbitChecker
+
+        if self._checked != (nodes, tables.miss_count):
+            tables.clear()
+        swaps = [(node, first) for node in nodes for first in range(node.n - 1)]
+        tables.source = OrbitChecker(self.runs, swaps, self.cache_dir).run
+        try:
+            yield
+        finally:
+            tables.source = self.runs.run
+            self._checked = nodes, tables.miss_count
 
     def link(self, code: CompiledModule) -> None:
         self.tables.link(code)

@@ -9,22 +9,25 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from typing import Any, NamedTuple
 
 from quorate.codegen.kernel_abi import Ending
 from quorate.codegen.packing.buffers import join_words, split_words
 from quorate.codegen.packing.codec import StateCodec, decode_at
 from quorate.codegen.packing.layout import StateLayout, occupied_bits, state_layout
+from quorate.compiler.check_declarations import declaration_span
 from quorate.compiler.fallback import Fallback, InterpretedPredicate
 from quorate.compiler.stubs import InterpretedAction
 from quorate.data.errors import LoadError, Span
 from quorate.execution.conditions import ConditionError, condition_holds
-from quorate.language.actions import Action, StepDisabled, StepPruned
+from quorate.language.actions import StepDisabled, StepPruned
 from quorate.language.late_messages import guard_span
 from quorate.language.model import Model
 from quorate.language.runtime.picks import PickedArguments, all_tapes
 from quorate.language.state import State, Transition
-from quorate.language.types import MessageType, NetworkType
+from quorate.language.types import NetworkType
+from quorate.language.types.networks import SparseSetType
 from quorate.language.types.versions import has_versions
 from quorate.search.python_parts.lazy_state import CACHED_VALUES, LazyInterpreter
 from quorate.search.python_parts.unread_network import NeedsWholeState, NetworkUpdate, in_canonical_order
@@ -51,8 +54,8 @@ class Outcome(NamedTuple):
 class Run(NamedTuple):
     """The masks of the bits of a key that a stub has read, in order, and its `result`.
 
-    That is the value of a condition, or the outcomes of a step, or False if it is disabled, or None if it fails. A run
-    that has read the whole state is not worth reusing.
+    That is the value of a condition, or the outcomes of a step, or False if it is disabled, or None if a condition
+    fails. A run that has read the whole state is not worth reusing.
     """
 
     reads: tuple[int, ...]
@@ -63,7 +66,7 @@ class Run(NamedTuple):
 class Runs:
     """The runs of a fallback's stubs. They outlive the tables, so that a search can restart without repeating them.
 
-    `count` is the number of runs so far.
+    `count` is the number of runs so far, and `remembered` has the table, the key and the run of the reusable ones.
     """
 
     def __init__(self, model: Model, fallback: Fallback) -> None:
@@ -77,6 +80,12 @@ class Runs:
         self.decode = functools.lru_cache(CACHED_STATES)(self._decode)
         # Renumbering the versions reads and writes the whole state, so no two runs would share a path.
         self.is_lazy = not has_versions(model._meta.variables)
+        self.bounded_networks = {
+            index
+            for index, kind in enumerate(model._meta.variables.values())
+            if isinstance(kind, NetworkType)
+            and not (kind.contents.has_bits or isinstance(kind.contents, SparseSetType))
+        }
         self.count = 0
         self._runners = [
             StepRunner(self, part) if isinstance(part, InterpretedAction) else _ConditionRunner(self, part)
@@ -84,10 +93,13 @@ class Runs:
         ]
         self._trees: dict[int | None, Any] = {}
         """An inner node is the list `[mask, children by their bits]`. The root of a table is under its number."""
-        self._remembered = 0
+        self.remembered: list[tuple[int, int, Run]] = []
 
     def name_of(self, table: int) -> str:
         return self.parts[table].name
+
+    def span_of(self, table: int) -> Span | None:
+        return declaration_span(self.model, self.name_of(table))
 
     def input_words(self, table: int, layout: StateLayout) -> int:
         """Return the number of words that follow a state with this `layout` in a key."""
@@ -98,7 +110,7 @@ class Runs:
 
     @property
     def memory_bytes(self) -> int:
-        return RUN_BYTES * self._remembered
+        return RUN_BYTES * len(self.remembered)
 
     def run(self, table: int, key: int) -> Run:
         node = self._trees.get(table)
@@ -109,21 +121,21 @@ class Runs:
         self.count += 1
         runner = self._runners[table]
         reads: dict[int, None] = {}
-        result = runner.run_lazily(key, reads) if self.is_lazy else None
-        if result is not None:
-            return self._remember(table, key, Run(tuple(reads), result))
-        # Only the plain interpreter can tell a runtime error from a limit of the lazy one.
-        result = runner.run_plainly(key)
-        if result is not None:
-            reads[(1 << self.state_bits + 64 * self.input_words(table, self.layout)) - 1] = None
-        return Run(tuple(reads), result, is_reusable=False)
+        with suppress(NeedsWholeState):
+            if self.is_lazy:
+                result = runner.run_lazily(key, reads)
+                # Only the plain interpreter can tell a runtime error from a limit of the lazy one.
+                if not _fails(result) or _fails(runner.run_plainly(key)):
+                    return self._remember(table, key, Run(tuple(reads), result))
+        everything = (1 << self.state_bits + 64 * self.input_words(table, self.layout)) - 1
+        return Run((everything,), runner.run_plainly(key), is_reusable=False)
 
     def _remember(self, table: int, key: int, run: Run) -> Run:
         """Raise LoadError if an earlier run has read other cells after the same values."""
-        if self._remembered == MAX_RUNS:
+        if len(self.remembered) == MAX_RUNS:
             self._trees.clear()
-            self._remembered = 0
-        self._remembered += 1
+            self.remembered.clear()
+        self.remembered.append((table, key, run))
         children, bits = self._trees, table
         for mask in run.reads:
             node = children.setdefault(bits, [mask, {}])
@@ -170,40 +182,23 @@ class _ConditionRunner:
     def _holds(self, views: Iterable[Any]) -> bool | None:
         try:
             return condition_holds(self.part.predicate, *views)
-        except ConditionError, NeedsWholeState:
+        except ConditionError:
             return None
 
 
 class StepRunner:
-    """The two ways to run a step. Each returns None if it fails."""
+    """The two ways to run a step."""
 
     def __init__(self, runs: Runs, stub: InterpretedAction) -> None:
         self.runs = runs
         self.stub = stub
-        self.action = self._declaration()
+        self.action = next(action for action in runs.model._meta.actions if action.name == stub.name)
         self.input_layout = state_layout(stub.input_types)
         self.input_mask = sum(
             (1 << occupied_bits(kind)) - 1 << self.input_layout.offsets[name] for name, kind in stub.input_types
         )
         self.decode_inputs: Callable[[int], dict[str, Any]] = functools.lru_cache(CACHED_VALUES)(self._decode_inputs)
         self._ending_at = functools.cache(self._pruned_ending)
-
-    def _declaration(self) -> Action:
-        """Return the action that the stub stands for. The loss of a message has none, so it gets one."""
-        model = self.runs.model
-        if declared := next((action for action in model._meta.actions if action.name == self.stub.name), None):
-            return declared
-        name, network = self._network()
-
-        def _lose_message(model: Model, m: Any) -> None:
-            # Receiving has already removed the message from a bag or a queue.
-            if network.form == "set":
-                getattr(model, name).discard(m)
-
-        model._object_findings.on_objects[_lose_message.__name__] = False
-        message = self.stub.choices[0].domain.type
-        assert isinstance(message, MessageType)
-        return Action("receive", _lose_message, message=message)
 
     def _network(self) -> tuple[str, NetworkType]:
         """Return the name and the type of the network that the action receives from."""
@@ -228,7 +223,7 @@ class StepRunner:
                 state = state & ~cell.mask | cell.encode(rest)
         return state, arguments, is_transient
 
-    def run_lazily(self, key: int, reads: dict[int, None]) -> tuple[Outcome, ...] | bool | None:
+    def run_lazily(self, key: int, reads: dict[int, None]) -> tuple[Outcome, ...] | bool:
         state, arguments, is_transient = self._begin(key)
         reads[self.input_mask << self.runs.state_bits] = None
         call = self.runs.lazy.run_postponed if is_transient else self.runs.lazy.call
@@ -241,26 +236,26 @@ class StepRunner:
                 outcome = Outcome(Ending.DISABLED)
             except StepPruned as pruned:
                 outcome = Outcome(self._ending_at(guard_span(pruned)))
-            except Exception, NeedsWholeState:  # noqa: BLE001 - the plain interpreter classifies the error
-                return None
+            except Exception:  # noqa: BLE001 - the plain interpreter classifies the error
+                outcome = Outcome(Ending.FAILED)
             else:
                 outcome = Outcome(Ending.TAKEN, *view._working.writes())
-            outcomes[outcome._replace(updates=in_canonical_order(view._working.updates.pending))] = None
+            updates = view._working.updates.pending
+            if outcome.ending != Ending.TAKEN:
+                updates = [update for update in updates if update.variable in self.runs.bounded_networks]
+            outcomes[outcome._replace(updates=in_canonical_order(updates))] = None
         return _unless_disabled(outcomes)
 
-    def run_plainly(self, key: int) -> tuple[Outcome, ...] | bool | None:
+    def run_plainly(self, key: int) -> tuple[Outcome, ...] | bool:
         state, arguments, _ = self._begin(key)
         results = self.runs.model._interpreter.outcomes(self.action, arguments, self.runs.decode(state))
-        steps = [step for _, step in results]
-        if any(step is not None and step.fault is not None for step in steps):
-            return None
-        return _unless_disabled(map(self._outcome_of, steps))
+        return _unless_disabled(self._outcome_of(step) for _, step in results)
 
     def _outcome_of(self, step: Transition | None) -> Outcome:
         if step is None:
             return Outcome(Ending.DISABLED)
         if step.state is None:
-            return Outcome(self._ending_at(step.span))
+            return Outcome(self._ending_at(step.span) if step.cut else Ending.FAILED)
         successor = join_words(self.runs.codec.encode_unranked(step.state))
         return Outcome(Ending.TAKEN, (1 << self.runs.state_bits) - 1, successor)
 
@@ -272,6 +267,10 @@ class StepRunner:
         equal = [position for position in bounds if spans[position] == call]
         inside = [position for position in bounds if call is not None and _contains(call, spans[position])]
         return Ending.FAILED + (equal or inside or bounds[-1:])[0]
+
+
+def _fails(result: bool | tuple[Outcome, ...] | None) -> bool:
+    return result is None or (isinstance(result, tuple) and any(item.ending == Ending.FAILED for item in result))
 
 
 def _unless_disabled(outcomes: Iterable[Outcome]) -> tuple[Outcome, ...] | bool:

@@ -38,6 +38,10 @@ class Tables:
 
     def __init__(self, system: ir.System, runs: Runs, source: RunSource, cache_dir: Path | None) -> None:
         self.runs = runs
+        self.source = source
+        self.on_error: Callable[[BaseException], None] = self._defer
+        """The receiver of an exception at a miss, after which machine code stops as at a runtime error."""
+        self.miss_count = self.run_count = 0
         self.python_seconds = 0.0
         self._system = system
         self._layout = state_layout(system.variables)
@@ -46,14 +50,13 @@ class Tables:
         self._cache_dir = cache_dir
         self._hooks = (WORD * len(StubHook))()
         self._error: BaseException | None = None
-        self._confirmed_runs = runs.count
+        self._confirmed_runs = 0
         self._is_optimized = False
         self._program: NativeProgram | None = None
-        self.restart(source)
+        self.clear()
 
-    def restart(self, source: RunSource) -> None:
-        """Empty the tables, and fill them from another source. No linked code may be running."""
-        self.source = source
+    def clear(self) -> None:
+        """Empty the tables. No linked code may be running."""
         if self._program is not None:
             self._program.close()
         self._program = program = NativeProgram([Tries.find, Tries.insert], self._cache_dir)
@@ -83,22 +86,22 @@ class Tables:
         """Make the stubs in some code of the system use these tables. Its functions then raise what a miss raises."""
         if code.has_function(STUB_LINK):
             code.function(STUB_LINK, None, [WORD])(ctypes.addressof(self._hooks))
-            code.after_call = self._after_call
+            code.after_call = self.after_call
 
-    def _after_call(self) -> None:
-        self.raise_if_failed()
-        if self.memory_bytes > MAX_TABLE_BYTES:
-            self.restart(self.source)
-
-    def raise_if_failed(self) -> None:
+    def after_call(self) -> None:
         """Raise the exception of a miss, or LoadError if the runs have changed an object outside the state."""
         self._hooks[StubHook.IS_PAUSED] = False
         if self._error is not None:
             error, self._error = self._error, None
             raise error
-        if self._confirmed_runs != self.runs.count:
-            self._confirmed_runs = self.runs.count
+        if self._confirmed_runs != self.run_count:
+            self._confirmed_runs = self.run_count
             self.runs.fallback.outside.confirm_unchanged()
+        if self.memory_bytes > MAX_TABLE_BYTES:
+            self.clear()
+
+    def _defer(self, error: BaseException) -> None:
+        self._error = error
 
     def _refuse_outcomes(self, table: int) -> None:
         self._error = LoadError(f"{self._stubs[table].name} has too many steps from one state", hint=FEWER_PICKS)
@@ -106,18 +109,20 @@ class Tables:
     def _on_miss(self, table: int, state: int, inputs: int) -> int:
         if self._error is not None:
             return StubResult.FAILED
-        start = time.process_time()
+        start, earlier_runs = time.process_time(), self.runs.count
         try:
             data = ctypes.string_at(state, 8 * self._layout.words) + ctypes.string_at(
                 inputs, 8 * self._input_words[table]
             )
             return self._add(table, int.from_bytes(data, "little"))
-        except BaseException as error:  # noqa: BLE001 - machine code stops as at a runtime error, and then this is raised
-            self._error = error
+        except BaseException as error:  # noqa: BLE001 - no exception can pass through machine code
+            self.on_error(error)
             return StubResult.FAILED
         finally:
             self.python_seconds += time.process_time() - start
-            self._hooks[StubHook.IS_PAUSED] = self.runs.count >= self._confirmed_runs + RUNS_PER_CALL
+            self.miss_count += 1
+            self.run_count += self.runs.count - earlier_runs
+            self._hooks[StubHook.IS_PAUSED] = self.run_count >= self._confirmed_runs + RUNS_PER_CALL
 
     def _add(self, table: int, key: int) -> int:
         """Return the result for a key, and remember it for all keys that agree on what its run has read."""

@@ -10,7 +10,7 @@ from quorate.compiler.stubs import NetworkOperator
 from quorate.language.actions import StepPruned
 from quorate.language.declarations import Declaration
 from quorate.language.runtime.interpreter import Interpreter
-from quorate.language.types import NetworkValue, StatePath, Type, WorkingState
+from quorate.language.types import NetworkValue, RecordValue, StatePath, Type, WorkingState
 from quorate.language.types.networks import ComparableNetwork, message_name
 
 
@@ -84,7 +84,7 @@ class PendingUpdates:
 
 
 class UnreadNetwork(ComparableNetwork):
-    """A network of which the step has read nothing yet. Any use but an update or `of` reads all of it."""
+    """A network of which the step has read nothing yet. Any use but an update, `in` or `of` reads all of it."""
 
     def __init__(self, view: Any, declared: Declaration) -> None:
         self._view = view
@@ -126,11 +126,14 @@ class UnreadNetwork(ComparableNetwork):
             self._updates.add(self._name, "clear", link)
 
     def of(self, kind: Any) -> Iterator[Any]:
-        cell = self._state.cells[self._name].parts.get(message_name(kind))
-        if cell is None or self._change_count() or self._name in self._state:
-            return self._value().of(kind)
-        messages: Iterator[Any] = iter(self._state.read(cell))
-        return messages
+        messages = self._of_type(message_name(kind))
+        return self._value().of(kind) if messages is None else iter(messages)
+
+    def _of_type(self, name: str | None) -> Any:
+        """Read only the messages of one type. Return None if that is not possible."""
+        cell = self._state.cells[self._name].parts.get(name)
+        is_unchanged = not self._change_count() and self._name not in self._state
+        return self._state.read(cell) if cell is not None and is_unchanged else None
 
     def _read(self) -> NetworkValue:
         network: NetworkValue = Interpreter.read(self._state.interpreter, self._view, self._declared)
@@ -153,7 +156,8 @@ class UnreadNetwork(ComparableNetwork):
         return len(self._value())
 
     def __contains__(self, message: object) -> bool:
-        return message in self._value()
+        messages = self._of_type(message._type.name) if isinstance(message, RecordValue) else None
+        return message in (self._value() if messages is None else messages)
 
     def _current(self) -> NetworkValue:
         return self._value()

@@ -5,8 +5,21 @@ from __future__ import annotations
 import functools
 import math
 from collections.abc import Iterable
+from typing import Any
 
-from quorate.language.types import MapType, NodeType, OptionType, RecordType, SeqType, SetType, Type, UnionType
+from quorate.language.types import (
+    BagType,
+    MapType,
+    MapValue,
+    NodeType,
+    OptionType,
+    RecordType,
+    RecordValue,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+)
 
 
 def symmetric_node_types(kind: Type) -> tuple[NodeType, ...]:
@@ -58,6 +71,27 @@ def transposed_ranks(kind: Type, node: NodeType, first: int) -> tuple[int, ...]:
                 sets += [mask | 1 << bit for mask in sets]
             return tuple(sets)
     raise TypeError(kind)
+
+
+def transposed_value(kind: Type, value: Any, node: NodeType, first: int) -> Any:
+    """Return a value with the nodes `first` and `first + 1` swapped. Its type may be too large for a table of ranks."""
+    if value is None or node not in symmetric_node_types(kind):
+        return value
+    transpose = functools.partial(transposed_value, node=node, first=first)
+    match kind:
+        case OptionType():
+            return transpose(kind.of, value)
+        case UnionType():
+            return transpose(value._type, value)
+        case RecordType():
+            return RecordValue(kind, tuple(map(transpose, kind.fields.values(), value._items)))
+        case MapType():
+            ranks = transposed_ranks(kind.key_type, node, first)
+            return MapValue(kind, tuple(transpose(kind.value_type, value._items[rank]) for rank in ranks))
+        case SeqType() | SetType() | BagType():
+            items = (transpose(kind.element, item) for item in value._items)
+            return kind.check(frozenset(items) if isinstance(kind, SetType) else tuple(items))
+    return kind.unrank(transposed_ranks(kind, node, first)[kind.rank(value)])
 
 
 def _combine_rank_maps(digits: list[tuple[int, ...]], positions: tuple[int, ...] | None = None) -> tuple[int, ...]:

@@ -14,6 +14,7 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import map_children, walk_ir
 from quorate.compiler.never_enabled import static_truth
+from quorate.compiler.stubs import has_stubs
 from quorate.language.types import NodeType, Type
 from quorate.search.symmetry.static_check import find_asymmetries
 
@@ -21,7 +22,8 @@ from quorate.search.symmetry.static_check import find_asymmetries
 def without_unused_order(system: ir.System) -> ir.System:
     """Return an equivalent system in which the ordered node types that behave symmetrically are symmetric types."""
     ordered = {node for _, kind in system.variables for node in _ordered_node_types(kind)}
-    if not ordered:
+    # A stub does not show that it uses the order.
+    if not ordered or has_stubs(system):
         return system
     parts = ("actions", "properties", "constraints", "temporal")
     live = dataclasses.replace(system, **{name: _without_dead_code(getattr(system, name)) for name in parts})

@@ -9,7 +9,8 @@ SECOND = 10**9
 """A unit of work is about a nanosecond on one core."""
 PER_STEP = 40
 PER_STEP_AND_WORD = 1
-PER_INTERPRETED_STEP = 3_000
+PER_LOOKUP = 30
+PER_RUN_IN_PYTHON = 300_000
 PER_CANONICAL_FORM = 100
 PER_CANONICAL_WORD = 25
 MAX_CANONICAL_WORDS = 20
@@ -22,9 +23,8 @@ GRAPH_FACTOR = 6
 def work_of_steps(kernel: Kernel, states: float, steps: float) -> float:
     """Return the work of expanding some states. Trying an action costs about as much as a step."""
     attempts = steps + states * len(kernel.system.actions)
-    if kernel.fallback is not None:
-        return attempts * PER_INTERPRETED_STEP
-    return attempts * (PER_STEP + PER_STEP_AND_WORD * kernel.layout.words)
+    lookup = 0 if kernel.fallback is None else PER_LOOKUP
+    return attempts * (PER_STEP + lookup + PER_STEP_AND_WORD * kernel.layout.words)
 
 
 class SearchMeter:
@@ -34,9 +34,13 @@ class SearchMeter:
         self.search = search
         self.total = 0.0
         self._expanded = 0
+        self._runs = 0
 
     def read(self) -> float:
         search = self.search
+        runs = search.kernel.python_cost.runs
+        self.total += PER_RUN_IN_PYTHON * (runs - self._runs)
+        self._runs = runs
         states = search.stats.expanded - self._expanded
         # A model can have thousands of tiny levels, and collecting the counters is slow.
         if 0 <= states < search.expander.main.block_size:
