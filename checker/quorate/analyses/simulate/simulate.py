@@ -134,7 +134,7 @@ def _walk(
         build.model, kernel, search, chosen, stopped, starts.cuts, build.cache_dir, starts.violations
     )
     builder.with_advice = not search.interrupted()
-    seconds = Seconds(0.0, 0.0, compiling + search.compile_seconds, stats.seconds)
+    seconds = Seconds(0.0, 0.0, compiling + search.compile_seconds, stats.seconds, in_python=kernel.python_cost.seconds)
     result = builder.build(seconds, deadlock=search.deadlock)
     return replace(result, walks=stats, unchanged=search.unchanged_variables(build.model))
 

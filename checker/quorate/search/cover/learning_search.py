@@ -18,6 +18,10 @@ from quorate.search.python_parts.runs import Run, Runs
 from quorate.search.python_parts.tables import Tables
 from quorate.search.symmetry.reduction import NotSymmetric
 
+WORK_PER_RUN = 600
+"""The time of a run in CPython, in the engine's units of work."""
+WORK_PER_PLAN = 100_000
+
 
 class _FootprintGrewError(Exception):
     """A run has accessed a cell in a way that the plan does not expect."""
@@ -39,6 +43,7 @@ class LearningSearch(CoveringSearch):
         self.footprints = Footprints(runs)
         self.validate = validate
         self.find_nodes = find_nodes
+        self._earlier_work = 0
         super().__init__(self._new_plan(), initial, find_nodes(None), cache_dir, *callbacks)
 
     def _new_plan(self) -> CoverPlan:
@@ -59,6 +64,10 @@ class LearningSearch(CoveringSearch):
         self.tables.optimize()
 
     @property
+    def work(self) -> int:
+        return self._earlier_work + super().work + WORK_PER_RUN * self.tables.run_count
+
+    @property
     def memory_bytes(self) -> int:
         return super().memory_bytes + self.tables.memory_bytes + self.runs.memory_bytes
 
@@ -67,6 +76,7 @@ class LearningSearch(CoveringSearch):
             is_complete = super().run(max_stored, work)
         except (_FootprintGrewError, NotSymmetric) as error:
             nodes = self.find_nodes(error) if isinstance(error, NotSymmetric) else self.nodes
+            self._earlier_work = self.work + WORK_PER_PLAN
             self._follow(self._new_plan(), nodes)
             self._restart(self.engine.parts.message_room)
             return False

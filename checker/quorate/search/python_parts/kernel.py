@@ -43,12 +43,12 @@ class MixedKernel(Kernel):
     @property
     def optimize_seconds(self) -> float:
         """The time spent in CPython does not count toward the time after which optimizing pays off."""
-        return super().optimize_seconds + self.tables.python_seconds if self.code.quick else 0.0
+        return super().optimize_seconds + self.runs.seconds if self.code.quick else 0.0
 
     @property
     def python_cost(self) -> PythonCost:
         tables = self.tables
-        return PythonCost(tables.run_count, tables.python_seconds, tables.memory_bytes + self.runs.memory_bytes)
+        return PythonCost(tables.run_count, self.runs.seconds, tables.memory_bytes + self.runs.memory_bytes)
 
     @contextmanager
     def checking_symmetry(self, nodes: tuple[NodeType, ...]) -> Iterator[None]:

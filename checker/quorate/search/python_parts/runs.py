@@ -87,6 +87,8 @@ class Runs:
             and not (kind.contents.has_bits or isinstance(kind.contents, SparseSetType))
         }
         self.count = 0
+        self.seconds = 0.0
+        """The CPU time of all misses."""
         self._runners = [
             StepRunner(self, part) if isinstance(part, InterpretedAction) else _ConditionRunner(self, part)
             for part in self.parts

@@ -42,7 +42,6 @@ class Tables:
         self.on_error: Callable[[BaseException], None] = self._defer
         """The receiver of an exception at a miss, after which machine code stops as at a runtime error."""
         self.miss_count = self.run_count = 0
-        self.python_seconds = 0.0
         self._system = system
         self._layout = state_layout(system.variables)
         self._stubs = {stub.table: stub for stub in system.actions if isinstance(stub, InterpretedAction)}
@@ -119,7 +118,7 @@ class Tables:
             self.on_error(error)
             return StubResult.FAILED
         finally:
-            self.python_seconds += time.process_time() - start
+            self.runs.seconds += time.process_time() - start
             self.miss_count += 1
             self.run_count += self.runs.count - earlier_runs
             self._hooks[StubHook.IS_PAUSED] = self.run_count >= self._confirmed_runs + RUNS_PER_CALL

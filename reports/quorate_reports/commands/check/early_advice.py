@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.size_advice import SizeAdvice
 from quorate.data.reasons.symmetry import advise_on_asymmetry
-from quorate.data.results import Progress
+from quorate.data.results import Progress, is_slowed_by_python
 from quorate.host.optional_step import OptionalStep
 from quorate.language.loading.property_selection import select_properties
 from quorate_reports.cli.progress import ProgressLine
@@ -81,9 +81,15 @@ class EarlyAdvice:
         options = self.options
         selected = select_properties(build.model, options.only or None)
         advice = advise_on_size(build, selected)
-        if not (advice or progress.symmetry_breaks):
+        fallback = (
+            build.fallback(selected) if is_slowed_by_python(progress.seconds_in_python, progress.seconds) else None
+        )
+        python_note = fallback and fallback.note
+        if not (advice or progress.symmetry_breaks or python_note):
             return
         self.errors.line(("note: ", WARN), "this search is large, and continues.")
+        if python_note:
+            self.errors.line(printable(f"{python_note.message}."), indent=2, hang=2)
         self._write_breaks(progress)
         if advice is not None:
             # `auto` tries lower bounds by itself.

@@ -15,7 +15,6 @@ from quorate.host import shell
 from quorate.language.loading.finder import find_function
 from quorate.language.loading.git_revisions import open_model
 from quorate.language.loading.snapshot import SourceSnapshot
-from quorate_reports.cli.interpreted_note import announce_interpreted_code
 from quorate_reports.commands.diff.options import DiffOptions, instantiate_models
 from quorate_reports.commands.diff.report import DiffReportWriter
 from quorate_reports.text.console import TextPage
@@ -36,8 +35,6 @@ def compare_models(options: DiffOptions, page: TextPage, errors: TextPage, inter
         specs = (options.old, options.new)
         old, new = instantiate_models([open_model(spec, options.faults) for spec in specs], options)
         builds = [stack.enter_context(ModelBuild(model)) for model in (old, new)]
-        for build in builds:
-            announce_interpreted_code(errors, build)
         # The states are compared too, so symmetry reduction and early exit must not skip any.
         before, after = [quorate.check(build, keep_going=True, symmetry=False, **limits) for build in builds]
         diff = quorate.compare(*builds, mapping=mapping, **limits)

@@ -16,7 +16,6 @@ from quorate.host.processes import default_workers
 from quorate.language.loading.fault_budgets import FaultBudgets
 from quorate.language.loading.finder import find_model
 from quorate.language.loading.parameter_sweeps import parse_parameters
-from quorate_reports.cli.interpreted_note import announce_interpreted_code
 from quorate_reports.cli.options import (
     MODEL_HELP,
     TextOrJson,
@@ -125,10 +124,7 @@ class MutateCommand:
         if points.swept:
             hint = "give each parameter one value, or put the sweep in a suite"
             raise UsageError("mutate does not support parameter sweeps", hint=hint)
-        setup = CheckSetup(options.model, points.points[0], options.faults or {})
-        if not options.quiet:
-            announce_interpreted_code(self.errors, setup.build())
-        return setup
+        return CheckSetup(options.model, points.points[0], options.faults or {})
 
     def _check_mutants(self, suite: SuiteChecks | None, workers: int, max_mutants: int | None) -> MutationScore:
         from quorate.analyses.mutation.mutation_testing import run_mutation_tests

@@ -18,7 +18,6 @@ from quorate.language.loading.fault_budgets import load_with_faults
 from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate.language.types import NetworkType
 from quorate.search.interpreted_search import TooManyStatesError
-from quorate_reports.cli.interpreted_note import announce_interpreted_code
 from quorate_reports.cli.options import shell_command
 from quorate_reports.cli.save_trace import default_out_folder
 from quorate_reports.commands.show.options import ShowOptions, resolve_format, write_output_file
@@ -109,7 +108,6 @@ class GraphCommand:
         # Around a trace, the limit also bounds the search for the inevitable step, whose states are not drawn.
         limit = min(self.max_nodes, self.max_states) if draws_states and trace is None else self.max_states
         build = ModelBuild(instance)
-        announce_interpreted_code(self.errors, build)
         try:
             graph = state_graph(
                 build,

@@ -19,8 +19,7 @@ from quorate.data.verdict import Vacuous, Violated
 from quorate.execution.trace_files.trace_model_lookup import trace_source
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.parameter_sweeps import parse_parameters
-from quorate.language.loading.property_selection import select_properties, with_selected_lemmas
-from quorate_reports.cli.interpreted_note import announce_interpreted_code
+from quorate.language.loading.property_selection import with_selected_lemmas
 from quorate_reports.cli.options import (
     ENGINE,
     LIMITS,
@@ -98,7 +97,6 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
     instance = with_selected_lemmas(model(**points.points[0]), options.only)
     build = ModelBuild(instance)
     if not options.quiet:
-        announce_interpreted_code(errors, build, select_properties(instance, options.only or None, temporal=False))
         temporal = [printable(prop.name) for prop in instance._meta.model_properties() if prop.is_temporal]
         if temporal and not options.only:
             errors.line(f"note: simulate skips temporal properties: {join_names(temporal)}", hang=2)

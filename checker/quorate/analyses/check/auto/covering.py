@@ -10,7 +10,7 @@ from functools import cached_property
 from typing import ClassVar
 
 from quorate.analyses.check.auto.side_engine import SideEngine
-from quorate.analyses.check.auto.work import PER_COVERING_UNIT, PER_RUN_IN_PYTHON, SECOND
+from quorate.analyses.check.auto.work import PER_COVERING_UNIT, SECOND
 from quorate.analyses.cover.refusals import can_cover
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.compiler.build import ModelBuild
@@ -40,8 +40,6 @@ class CoveringEngine(SideEngine):
             return None
         space = self.run.search
         leader = self.exact.search
-        runs = space.kernel.runs
-        earlier_runs = 0 if runs is None else runs.count
         try:
             with self._sharing_limits(space):
                 is_finished = space.advance()
@@ -51,7 +49,6 @@ class CoveringEngine(SideEngine):
         if is_finished is None or not (is_finished or space.plan.channels):
             self.close()
             return None
-        self.work += 0 if runs is None else PER_RUN_IN_PYTHON * (runs.count - earlier_runs)
         # The count starts again if the messages outgrow their bitsets.
         self.work += PER_COVERING_UNIT * max(1, space.work - self._counted_work)
         self._counted_work = space.work

@@ -104,7 +104,7 @@ def side_engines(exact: Exploration, answers: dict[str, PropertyResult], stack: 
 def _can_search_smaller_sizes(exact: Exploration) -> bool:
     """Return False unless such a search checks all the safety that the check selects, and some property."""
     has_subject = not exact.selected or any(prop.kind not in KINDS_WITHOUT_LASSOS for prop in exact.selected)
-    return has_subject and not (exact.is_interpreted or exact.options.keep_going or exact.options.deadlock)
+    return has_subject and not (exact.options.keep_going or exact.options.deadlock)
 
 
 def _can_cover_some_property(exact: Exploration) -> bool:

@@ -153,7 +153,9 @@ class SmallerSizesEngine(SideEngine):
             return CoverRun(build, selected, options, self._order.budget / PER_COVERING_UNIT)
         needs_graph = any(prop.is_temporal for prop in selected)
         skips_transient = build.model._meta.late_bound is not None and not needs_graph
-        run = Exploration(build, selected, options, skips_transient=skips_transient, may_compact=not needs_graph)
+        run = Exploration(
+            build, selected, options, skips_transient=skips_transient, may_interpret=True, may_compact=not needs_graph
+        )
         meter = SearchMeter(run.search)
         spent = self.work
 
