@@ -33,6 +33,7 @@ from quorate import (
     state_graph,
     step_invariant,
 )
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, InternalError, UsageError
 from quorate.data.verdict import HoldsWithinBounds, Proved, Violated
 from quorate.execution.rerun_outcome import Blocked, Still
@@ -245,12 +246,12 @@ def test_proof_still_assumes_the_constraint():
 @pytest.mark.slow
 @pytest.mark.parametrize("failing", [{"max_total": 3}, {"max_jump": 1}, {"start": 5, "max_peak": 4, "max_total": 9}])
 def test_recheck_notices_a_search_that_misses_it(failing, monkeypatch):
-    monkeypatch.setattr("quorate.search.python_parts.strips.StripExpander._check_dropped", lambda *_: None)
-    monkeypatch.setattr("quorate.search.python_parts.kernel.MixedKernel._check_step", lambda *_: None)
+    monkeypatch.setattr("quorate.search.python_parts.runs._ConditionRunner._holds", lambda *_: True)
     monkeypatch.setattr("quorate.search.initial_states._first_violations", lambda *_: ())
     monkeypatch.setattr("quorate.analyses.check.recheck.recheck.CALL_COST", 0)
+    model = Loads(**failing)
     with pytest.raises(InternalError, match="is violated"):
-        check(InterpretedInvariant(**failing), z3_time=0.1)
+        check(ModelBuild(model, interpreted=[prop.name for prop in model._meta.model_properties()]), z3_time=0.1)
 
 
 @pytest.mark.slow

@@ -30,8 +30,7 @@ def compare_engines(model, *, stride):
     """Search natively, and again with every `stride`-th part in CPython. A depth limit stops both at one point."""
     states = search(model, max_states=MAX_STATES).states
     limits = {} if states.distinct < MAX_STATES else {"max_depth": max(2, states.depth - 1)}
-    # An interpreted step invariant would move every action to CPython.
-    properties = [prop for prop in model._meta.model_properties() if stride == 1 or not prop.is_step_invariant]
+    properties = (*model._meta.model_properties(), *model._meta.constraints())
     parts = [part.name for part in (*model._meta.actions[::stride], *properties[::stride])]
     assert ModelBuild(model, interpreted=parts).fallback() is not None
     native = search(model, **limits)

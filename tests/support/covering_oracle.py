@@ -56,7 +56,7 @@ def assert_stored_states_are_reachable(space):
     stored = set(stored_states(space.cover))
     assert stored
     assert stored <= {(local, frozenset(codes)) for local, codes in states}
-    if not space.nodes:
+    if not space.cover.nodes:
         assert {local for local, _ in stored} == {local for local, _ in states}
 
 

@@ -93,5 +93,7 @@ class Tries:
             if child is None:
                 child = node.add_child(level[KEY])
             node = child
+        # A reduced search may have left longer paths here, with the cells that only its check has read.
+        node.mask = 0
         node.result = result
-        return not node.mask
+        return True
