@@ -30,6 +30,8 @@ class EmitFrame:
     on_fault: Callable[[int], None]
     slots: dict[int, MutableLocal | PackedRef] = field(default_factory=dict)
     labels: dict[int, BasicBlock] = field(default_factory=dict)
+    picks: dict[int, tuple[Value, MutableLocal]] = field(default_factory=dict)
+    """For the slot of each pick, the position of the current candidate and the number of candidates."""
 
 
 @dataclass(frozen=True)

@@ -66,10 +66,11 @@ def schedule_guards(action: ir.ActionIR, variables: tuple[tuple[str, Type], ...]
 class _GuardScheduler:
     def __init__(self, action: ir.ActionIR, variables: tuple[tuple[str, Type], ...]) -> None:
         self.action = action
-        self.arity = len(action.choices)
+        self.arity = len(action.arguments)
         self.step_level = self.arity + 1
         # The number of arguments that must be chosen before each local has its value.
-        self.level_of_local = {choice.slot: number for number, choice in enumerate(action.choices, 1)}
+        self.level_of_local = {choice.slot: number for number, choice in enumerate(action.arguments, 1)}
+        self.level_of_local |= {pick.slot: self.step_level for pick in action.picks}
         # The defining expression of each local that is a mere alias.
         self.aliases: dict[int, ir.Expr] = {}
         self.assigned = Counter(node.slot for node in walk_ir(action.body) if isinstance(node, ir.Assign))

@@ -11,7 +11,6 @@ from quorate.codegen.block_expansion import emit_expand, update_orbit_size
 from quorate.codegen.constraints import DROPPED_CHECK, DROPPED_CHECK_PARAMETERS, emit_dropped_check
 from quorate.codegen.coverage import CoveragePlan, plan_coverage
 from quorate.codegen.entry_points import ActionEmitter, PropertyCheckEmitter
-from quorate.codegen.fan_out import max_fan_out
 from quorate.codegen.guard_hoisting import schedule_guards
 from quorate.codegen.guard_prefilter import GuardPrefilter, emit_prefilters, find_prefilter
 from quorate.codegen.llvm.builder import LLVMBuilder
@@ -32,6 +31,7 @@ from quorate.codegen.step_memo import shares_step_check
 from quorate.codegen.units import ActionPlace, SystemSource, action_units, placed_actions
 from quorate.compiler import ir
 from quorate.compiler.dead_code import switched_off_prefix
+from quorate.compiler.fan_out import max_fan_out
 
 
 def emit_kernel(module: Module, system: ir.System, *, with_deliveries: bool) -> None:

@@ -16,6 +16,7 @@ from quorate.codegen.packing import access
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import StateLayout, is_narrow
 from quorate.codegen.packing.sorted_collections import has_few_slots
+from quorate.codegen.picks import emit_pick
 from quorate.compiler import ir
 from quorate.language.types import BagType, MapType, UnionType
 
@@ -60,6 +61,8 @@ def _emit_statement(ctx: EmitContext, node: ir.Statement) -> None:
                 emit_statements(ctx, body)
         case ir.Leave(label):
             ctx.b.branch(ctx.frame.labels[label])
+        case ir.Guard("require", ir.Operate(_, "contains", (items, ir.Local(_, slot)))) if slot in ctx.frame.picks:
+            emit_pick(ctx, items, slot)
         case ir.Guard(kind, condition, site):
             with ctx.b.if_(ctx.b.not_(ctx.emit(condition))):
                 ctx.coverage.mark(site, 1)

@@ -303,8 +303,22 @@ class Choice:
 
 
 @dataclass(frozen=True)
+class Pick(Choice):
+    """A hidden argument: the element that an action picks from a set at `site`.
+
+    Nothing reads it before its guard, `require(pick in items)`, whose list has 1 to `max_candidates` items. The
+    implementation chooses it, not the scheduler. So an analysis of fairness or deadlock must either apply the rule of
+    `codegen/step_outcomes.py`, or call `refuse_picks`.
+    """
+
+    max_candidates: int
+    site: int
+
+
+@dataclass(frozen=True)
 class ActionIR:
-    """An action, whose body computes the successor state for each combination of its `choices`.
+    """An action, whose body computes the successor state for each combination of its `choices`: its `arguments`, and
+    then its `picks`.
 
     `receives` is the index of the network variable from which the first choice is removed before the body runs, or
     None.
@@ -315,6 +329,14 @@ class ActionIR:
     receives: int | None
     body: tuple[Statement, ...]
     locals: tuple[Type, ...]
+
+    @property
+    def arguments(self) -> tuple[Choice, ...]:
+        return tuple(choice for choice in self.choices if not isinstance(choice, Pick))
+
+    @property
+    def picks(self) -> tuple[Pick, ...]:
+        return tuple(choice for choice in self.choices if isinstance(choice, Pick))
 
 
 @dataclass(frozen=True)

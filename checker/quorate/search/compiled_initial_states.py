@@ -7,13 +7,13 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from quorate.codegen.fan_out import max_fan_out
-from quorate.codegen.kernel import MAX_FAN_OUT, Kernel, build_kernel
+from quorate.codegen.kernel import Kernel, build_kernel
 from quorate.codegen.kernel_abi import ExpansionStop
 from quorate.codegen.packing.codec import decode
 from quorate.codegen.packing.layout import TypeTooWide
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_inits
+from quorate.compiler.fan_out import MAX_FAN_OUT, max_fan_out
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import Span
 from quorate.language.model import Model

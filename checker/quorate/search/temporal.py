@@ -87,6 +87,8 @@ class TemporalChecker:
                 self.unreduced[index] = "refinement"
             elif any(breaks[node] for node in nodes):
                 self.unreduced[index] = "property"
+            elif any(action.picks for action in system.actions):
+                self.unreduced[index] = "picks"
             elif not CAN_BUILD_QUOTIENT:
                 self.unreduced[index] = "browser"
 

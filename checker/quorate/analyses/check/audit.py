@@ -140,7 +140,9 @@ class _InterpreterAuditor:
             if native[name] != reported[name]:
                 self._raise_mismatch(f"{name} has {native[name]:,} steps, but {reported[name]:,} in the search")
         cuts = sum(step.cut for step in steps)
-        if cuts != sum(stats.cuts):
+        # CPython counts one step if the candidates of a pick meet one `within` through different calls.
+        may_merge = any(action.picks for action in system.actions) and 0 < cuts < sum(stats.cuts)
+        if cuts != sum(stats.cuts) and not may_merge:
             self._raise_mismatch(f"bounds prune {cuts:,} steps, but {sum(stats.cuts):,} in the search")
 
     def _raise_mismatch(self, detail: str, state_id: int | None = None) -> NoReturn:

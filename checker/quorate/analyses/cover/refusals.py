@@ -13,7 +13,7 @@ from quorate.host import shell
 from quorate.language.fair_loss import fair_loss_networks
 from quorate.language.inspection.sparse_networks import reject_sparse_networks, sparse_networks
 from quorate.language.properties.base import Property
-from quorate.language.transform.generated_steps import UNCAUGHT
+from quorate.language.transform.generated_steps import UNCAUGHT, step_label
 from quorate.language.types import version_types
 from quorate.search.cover.plan import plan_covering
 from quorate.search.options import SearchOptions
@@ -33,9 +33,14 @@ def _obstacle(build: ModelBuild, prop: Property) -> str | None:
     model = build.model
     if prop.kind not in LIVENESS_KINDS or any(spec.where is not None for spec in model._meta.fairness):
         return f"it decides only safety, and {join_names(LIVENESS_KINDS)} under fairness without where="
-    if fair_loss_networks(model._meta.variables) and build.fallback([prop]) is None:
+    if build.fallback([prop]) is not None:
+        return None
+    system = build.system([prop])
+    if picking := [step_label(model, action.name) for action in system.actions if action.picks]:
+        return f"it decides only safety, because {picking[0]} picks from a set"
+    if fair_loss_networks(model._meta.variables):
         try:
-            local_graph_plan(model, build.system([prop]))
+            local_graph_plan(model, system)
         except UsageError as error:
             return f"under fair loss, {error.message}"
     return None

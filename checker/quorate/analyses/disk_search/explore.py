@@ -18,6 +18,7 @@ from quorate.analyses.disk_search.task_kernel import TaskConfig, code_digest, wr
 from quorate.analyses.disk_search.task_runner import WorkersLost
 from quorate.codegen.packing.buffers import buffer_capacity
 from quorate.compiler.fingerprint import canonical_type
+from quorate.compiler.pick_refusal import refuse_picks
 from quorate.data.errors import UsageError
 from quorate.data.reasons.inconclusive import DiskFailure, Interrupted, NoWorkersLeft
 from quorate.data.reasons.symmetry import StoredWithoutSymmetry
@@ -56,6 +57,8 @@ class DiskExploration:
         UsageError if the search cannot run on disk, or not in this directory."""
         self.in_memory, self.path = run, path
         options, threads = run.options, run.search.threads
+        if options.deadlock:
+            refuse_picks(run.kernel.system, "a search for deadlocks on disk")
         self.max_memory = options.store_memory or DEFAULT_MAX_MEMORY
         capacity = _task_capacity(run, threads, self.max_memory)
         # The in-memory search may run later, so it keeps its own symmetry finder.

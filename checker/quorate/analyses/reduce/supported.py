@@ -15,7 +15,7 @@ _OPERATORS = frozenset((*OPERATORS, *IDENTITY_OPERATORS, "len", "union", "concat
 _PLAIN_NODES = frozenset((
     ir.Local, ir.Variable, ir.Index, ir.Lazy, ir.Choose, ir.Convert, ir.Make, ir.Display, ir.Slice, ir.AllOf, ir.Range,
     ir.Elements, ir.Loop, ir.Do, ir.Target, ir.Assign, ir.Store, ir.Branch, ir.For, ir.Block, ir.Leave, ir.Choice,
-    ir.ActionIR, ir.PropertyIR,
+    ir.Pick, ir.ActionIR, ir.PropertyIR,
 ))  # fmt: skip
 # Versions are absent: a state stores each one as its rank among all versions, which couples the variables.
 _TYPES = frozenset((

@@ -43,15 +43,15 @@ def expand_pop(target: ast.expr, call: ast.expr, sequence: ast.expr, position: l
     return [*prelude, ast.copy_location(ast.Expr(call), call), make_assign(target, value)]
 
 
-def expand_set_pop(target: ast.expr, call: ast.expr, items: ast.expr) -> list[ast.stmt]:
-    """Expand `x = s.pop()` on a set into statements that have the same types, reads and writes."""
+def expand_set_pop(call: ast.expr, items: ast.expr) -> tuple[list[ast.stmt], ast.expr]:
+    """Expand `s.pop()` on a set. Return the statements that pick and remove an element, and the name that holds it."""
     name = "the popped element"
     loop = ast.comprehension(ast.copy_location(ast.Name(name, ast.Store()), call), items, [], 0)
     elements = ast.copy_location(ast.GeneratorExp(ast.copy_location(ast.Name(name, ast.Load()), call), [loop]), call)
     prelude, [value] = bind_temps([call_builtin(next, elements)])
     discard = ast.copy_location(ast.Attribute(items, "discard", ast.Load()), call)
     remove = ast.copy_location(ast.Call(discard, [value], []), call)
-    return [*prelude, ast.copy_location(ast.Expr(remove), call), make_assign(target, value)]
+    return [*prelude, ast.copy_location(ast.Expr(remove), call)], value
 
 
 def expand_starred(node: ast.List | ast.Tuple | ast.Set) -> ast.expr | None:

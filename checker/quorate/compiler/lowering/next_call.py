@@ -1,10 +1,12 @@
-"""Lowering of `next`, as a loop that ends at its first element."""
+"""Lowering of `next`, as a loop that ends at its first element, or as a pick from a set."""
 
 from __future__ import annotations
 
 import ast
 
 from quorate.compiler import ir
+from quorate.compiler.ir_walk import walk_ir
+from quorate.compiler.lowering.aggregates import or_default
 from quorate.compiler.lowering.collections import check_iteration_order, is_unordered, pick_error
 from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.conversion import ZERO
@@ -13,7 +15,8 @@ from quorate.compiler.lowering.dict_sources import iterates_over_dict
 from quorate.compiler.lowering.functions import bind_builtin_arguments, called_builtin
 from quorate.compiler.lowering.iterators import ITERATORS
 from quorate.compiler.lowering.loops import lower_elements, nest_loops
-from quorate.compiler.lowering.values import convert, lower_value, unify
+from quorate.compiler.lowering.sorting import collect
+from quorate.compiler.lowering.values import convert, eval_once, lower_value, unify
 from quorate.language.types import SeqType, Type
 
 
@@ -23,11 +26,9 @@ def lower_next(ctx: LoweringContext, call: ast.Call, expected: Type | None) -> i
     source = _iterable_of(ctx, arguments["iterator"])
     loops, element = lower_elements(ctx, source)
     if any(is_unordered(loop.domain) for loop in loops) and not iterates_over_dict(ctx, source):
-        # Lowering goes on, so that the compiler still sees any other dependence on the order of the set.
-        ctx.record_error(pick_error(ctx, call))
-    else:
-        for loop in loops:
-            check_iteration_order(ctx, loop.domain, source)
+        return _pick(ctx, loops, element, arguments.get("default"), call)
+    for loop in loops:
+        check_iteration_order(ctx, loop.domain, source)
     if "default" in arguments:
         element, default, kind = unify(ctx, element, lower_value(ctx, arguments["default"], expected), call)
         return _first_or(ctx, loops, convert(ctx, element, kind, call), convert(ctx, default, kind, call), call)
@@ -36,6 +37,26 @@ def lower_next(ctx: LoweringContext, call: ast.Call, expected: Type | None) -> i
     site = ctx.new_site("empty", call)
     first = _first_or(ctx, loops, ir.Display(box, (element,), site), ir.Display(box, (), site), call)
     return ir.Index(element.type, first, ZERO, site)
+
+
+def _pick(
+    ctx: LoweringContext, loops: tuple[ir.Loop, ...], element: ir.Expr, default: ast.expr | None, call: ast.Call
+) -> ir.Expr:
+    """Lower `next` over a set to the first item of a list, which `picks.py` replaces.
+
+    The list evaluates every element. That adds no error, because any element can come first.
+    """
+    slots = [loop.slot for loop in loops if is_unordered(loop.domain)]
+    ctx.unordered_loops |= dict.fromkeys(slots, pick_error(ctx, call))
+    # But a guard that is false for one element must not disable the others.
+    if any(isinstance(node, ir.Guard) and node.kind != "assert" for node in walk_ir((loops, element))):
+        ctx.interpreted_picks.update(slots)
+
+    def first_item(items: ir.Expr) -> ir.Expr:
+        first = ir.Index(element.type, items, ZERO, ctx.new_site("empty", call))
+        return or_default(ctx, items, first, default, call)
+
+    return eval_once(ctx, collect(ctx, loops, element, call), first_item)
 
 
 def _iterable_of(ctx: LoweringContext, iterator: ast.expr) -> ast.expr:

@@ -15,8 +15,7 @@ from pathlib import Path
 
 from quorate.codegen.coverage import CoveragePlan
 from quorate.codegen.entry_points import ActionEmitter
-from quorate.codegen.fan_out import max_fan_out
-from quorate.codegen.kernel import ADDRESS, MAX_FAN_OUT
+from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.kernel_abi import Job
 from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module
 from quorate.codegen.llvm.lookup_tables import emit_module_init
@@ -27,6 +26,7 @@ from quorate.codegen.packing.access import PackedRef, state_var_ref
 from quorate.codegen.packing.codec import StateCodec
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.compiler import ir
+from quorate.compiler.fan_out import MAX_FAN_OUT, max_fan_out
 from quorate.data.errors import LoadError
 from quorate.host.memory import zeroed_array
 from quorate.language.types import Type
@@ -59,7 +59,7 @@ class MatchingStepEmitter(ActionEmitter):
         self.b.store_at(self.arguments, 0, i64(self.action_index))
         packed = self.b.gep(self.arguments, 1)
         fill_words(self.b, packed, self.arg_layout.words)
-        for choice, (name, kind) in zip(self.action.choices, argument_types(self.action), strict=True):
+        for choice, (name, kind) in zip(self.action.arguments, argument_types(self.action), strict=True):
             ref = state_var_ref(self.b, self.arg_layout, name, kind, packed)
             access.store(self.b, ref, self.ctx.emit(ir.Local(kind, choice.slot)))
         self.emit_mask_check(Job.OBSERVED_ARGUMENTS, packed, self.arg_layout.words)
@@ -92,7 +92,7 @@ class MatchingStepEmitter(ActionEmitter):
 
 def argument_types(action: ir.ActionIR) -> tuple[tuple[str, Type], ...]:
     """Return the name and type of each argument of an action, for packing them like state variables."""
-    return tuple((choice.name, choice.domain.type) for choice in action.choices)
+    return tuple((choice.name, choice.domain.type) for choice in action.arguments)
 
 
 def _emit_module(system: ir.System) -> Module:

@@ -160,7 +160,7 @@ def shared_variables(model: Model, kind: NodeType) -> list[str]:
     are written by actions with a `kind` argument, and are not maps keyed by `kind`."""
     with suppress(LoadError):
         system = compile_model(model, ())
-        actions = [a for a in system.actions if any(a.locals[choice.slot] == kind for choice in a.choices)]
+        actions = [a for a in system.actions if any(a.locals[choice.slot] == kind for choice in a.arguments)]
         indexes = set[int]().union(*(write_set(action.body) for action in actions))
         variables = [system.variables[index] for index in sorted(indexes)]
         return [name for name, vtype in variables if not (isinstance(vtype, MapType) and vtype.key_type == kind)]

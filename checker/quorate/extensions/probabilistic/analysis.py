@@ -13,6 +13,7 @@ import numpy as np
 
 from quorate.codegen.batch_predicates import BatchPredicates
 from quorate.compiler.build import ModelBuild, as_build
+from quorate.compiler.pick_refusal import refuse_picks
 from quorate.data.errors import (
     BUG_REPORT_HINT,
     InternalError,
@@ -164,6 +165,7 @@ class _ConditionEvaluator:
         functions += [prop.reward for prop in properties if callable(prop.reward)]
         self.functions = tuple(dict.fromkeys(functions))
         system = build.system([Property("reachable", function) for function in self.functions])
+        refuse_picks(system, "a probabilistic analysis")
         self.evaluator = BatchPredicates(replace(system, actions=(), constraints=()), build.cache_dir)
 
     def evaluate(self, run: Exploration) -> dict[Callable[..., bool], Mask]:

@@ -9,6 +9,7 @@ from typing import Literal
 
 from quorate.codegen.kernel import kernel_for_build
 from quorate.compiler.build import ModelBuild
+from quorate.compiler.pick_refusal import refuse_picks
 from quorate.extensions.repair.patched_model import load_patched
 from quorate.extensions.repair.repair_target import RepairTarget
 from quorate.extensions.repair.results import Mend
@@ -57,6 +58,7 @@ def _search_deadlocks(verifier: Verifier, target: RepairTarget, max_states: int 
     model = target.with_edits(())
     properties = with_lock_cycle_check(model, (), deadlock=True)
     kernel = ModelBuild(model, verifier.cache_dir).cached(kernel_for_build, properties)
+    refuse_picks(kernel.system, "a repair")
     initial = enumerate_initial_states(model, kernel, Limits(), verifier.limit)
     limits = Limits(max_states=max_states, max_memory=default_memory_limit())
     options = SearchOptions(limits, verifier.limit, deadlock=True, keep_going=True, threads=1)

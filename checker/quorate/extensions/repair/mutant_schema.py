@@ -18,6 +18,7 @@ from quorate.codegen.kernel_abi import ExpansionStop, Job
 from quorate.codegen.packing.layout import WORD, occupied_bits
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.ir import Site
+from quorate.compiler.pick_refusal import refuse_picks
 from quorate.data.errors import LoadError, ParameterError
 from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.trace import Trace
@@ -88,6 +89,7 @@ class MutantSchema:
         self.safety = non_temporal_properties(self.properties)
         self.temporal = tuple(prop for prop in self.properties if prop.is_temporal)
         self.kernel = self.build.cached(kernel_for_build, self.properties)
+        refuse_picks(self.kernel.system, "a repair")
         self.initial = enumerate_initial_states(self.model, self.kernel, Limits(), interrupted)
         first_bit = self.kernel.layout.offsets[SWITCH_VARIABLE]
         self._word, self._unit = first_bit // 64, 1 << first_bit % 64

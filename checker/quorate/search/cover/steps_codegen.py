@@ -19,6 +19,7 @@ from quorate.codegen.loops import each_value
 from quorate.codegen.packing import access, ranking
 from quorate.codegen.packing.access import PackedRef
 from quorate.codegen.packing.layout import state_layout
+from quorate.codegen.picks import each_candidate
 from quorate.codegen.statements import consume_message, dequeue, new_context
 from quorate.codegen.units import load_site
 from quorate.compiler import ir
@@ -131,7 +132,7 @@ class _LocalStepEmitter:
         queue = None
         with ExitStack() as loops:
             self.next_step = loops.enter_context(b.region("action"))
-            for position, choice in enumerate((*self.action.choices, None)):
+            for position, choice in enumerate((*self.action.arguments, None)):
                 if key is not None and not unbound:
                     number = b.add(ranking.rank(b, key.type, self.ctx.emit(key)), i64(first))
                     b.branch_if(b.not_(_equals(b, number, self.actor)), self.next_step)
@@ -145,6 +146,9 @@ class _LocalStepEmitter:
                 self.ctx.assign_local(choice.slot, value)
                 unbound.discard(choice.slot)
                 self.next_step = loops.enter_context(b.region("choice"))
+            if self.action.picks:
+                loops.enter_context(each_candidate(self.ctx, self.action.picks))
+                self.next_step = loops.enter_context(b.region("candidate"))
             self.emit_step(queue)
         b.ret(self.record.get())
         b.finish()

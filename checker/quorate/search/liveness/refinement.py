@@ -17,6 +17,7 @@ from numpy.typing import NDArray
 from quorate.codegen.kernel import Kernel, kernel_for_build
 from quorate.codegen.kernel_abi import StateFlags
 from quorate.compiler.build import ModelBuild
+from quorate.compiler.pick_refusal import refuse_picks
 from quorate.execution.refinement_check import has_unbounded_step
 from quorate.language.model import Model
 from quorate.language.refinement import Refinement
@@ -70,6 +71,7 @@ class RefinementChecker:
         """Raises LoadError if the mapping does not compile, MappingFailure if it fails, and StopAtLimit."""
         self.graph, self.abstract, self.code = graph, prop.abstract_model(model), RefinementKernel(cache_dir)
         kernel, limits = kernel_for_build(ModelBuild(self.abstract, cache_dir), ()), graph.search.limits
+        refuse_picks(kernel.system, "the specification of a refinement")
         model._object_findings.abstract_models[prop.name] = self.abstract
         location = find_declaration(type(model), prop.name)
         span = None if location is None else location.span()

@@ -20,7 +20,6 @@ from quorate.codegen.llvm.jit import CompiledModule
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.fallback import Fallback
 from quorate.compiler.stubs import InterpretedAction, InterpretedCondition
-from quorate.execution.pick_orders import can_be_deadlock
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.types.versions import has_versions
@@ -89,9 +88,6 @@ class MixedKernel(Kernel):
 
     def with_python_edges(self, driver: Callable[[int], int], labels: Any, *, loops: bool) -> Callable[[int], int]:
         return functools.partial(self._drive, driver, EdgeMode(labels, loops))
-
-    def can_be_deadlock(self, state: tuple[int, ...]) -> bool:
-        return can_be_deadlock(self._python.model, self.codec.decode(state, self._python.variables))
 
     def with_python_conditions(self, evaluate: Callable[[int, int, int], bytes]) -> Callable[[int, int, int], bytes]:
         conditions = [atom for prop in self.system.temporal for atom in prop.conditions]

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate.data.verdict import Inconclusive, Verdict
 
 if TYPE_CHECKING:
+    from quorate.compiler.build import ModelBuild
     from quorate.language.properties.base import Property
     from quorate_reports.commands.check.options import CheckOptions
 
@@ -23,6 +24,13 @@ def should_spill(verdict: Verdict, properties: Iterable[Property], options: Chec
     needs_memory = needs_memory or any(prop.is_temporal for prop in properties)
     is_limited = options.max_memory is not None or options.max_time is not None
     return not (needs_memory or is_limited or options.store is not None)
+
+
+def can_run_on_disk(build: ModelBuild, selected: Sequence[Property], options: CheckOptions) -> bool:
+    """Return True if the model has no code that a disk-based search refuses."""
+    if build.fallback(selected) is not None:
+        return False
+    return not options.deadlock or not any(action.picks for action in build.system(selected).actions)
 
 
 def unused_store_folder(parent: Path) -> Path:

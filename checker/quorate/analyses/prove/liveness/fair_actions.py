@@ -51,6 +51,8 @@ class FairStep:
         self.is_weak_under_loss = constraint.is_weak_under_loss
         if constraint.where is not None:
             raise CannotEncode("`where=` selects only some of its steps")
+        if actions[number].picks:
+            raise CannotEncode("it picks from a set, and fairness does not force any one candidate")
         if any(has_unbounded_int(choice.domain.type) for choice in self.choices):
             raise CannotEncode("it has infinitely many arguments")
         # No action has a space in its name, so these constants differ from all others.

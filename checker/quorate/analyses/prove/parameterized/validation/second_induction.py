@@ -19,14 +19,13 @@ from quorate.analyses.prove.parameterized.validation.evaluator import SampleUnde
 from quorate.analyses.prove.parameterized.validation.samples import BiasedRandom, InstanceSampler
 from quorate.analyses.prove.parameterized.validation.small_instances import growing_instances, node_count
 from quorate.analyses.prove.parameterized.validation.subjects import EncodingMismatch, PropertySubject
-from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.ir_walk import walk_ir, write_set
 from quorate.data.errors import LoadError
 from quorate.data.validation import InductionReach
 from quorate.host.deadline import WorkLimit, WorkLimitExceeded
 from quorate.language.model import Model
-from quorate.language.state import State
+from quorate.language.state import State, Transition
 from quorate.search.initial_states import count_initial_choices
 from quorate.smt.encoding import symbolic_state
 from quorate.smt.terms import and_, not_, or_
@@ -115,14 +114,14 @@ class SecondInduction:
             if solution is not None:
                 sampler = InstanceSampler(instance.model, BiasedRandom(0), starts=0)
                 state = reference.decode(before.values, solution, sampler.states[0])
-                self._replay(sampler, action, reference.decode_arguments(step, solution), state)
+                for outcome in sampler.outcomes(action, reference.decode_arguments(step, solution), state):
+                    self._replay(sampler, outcome, state)
                 raise SampleUndecided
             self._work.steps_left -= rlimit // RLIMIT_PER_TERM
 
-    def _replay(self, sampler: InstanceSampler, action: ir.ActionIR, arguments: dict[str, object], old: State) -> None:
+    def _replay(self, sampler: InstanceSampler, step: Transition | None, old: State) -> None:
         """Raise EncodingMismatch if Python confirms a CTI, and the first proof claims to cover its state."""
         model = sampler.model
-        step = sampler.run_action(action, arguments, old)
         if step is None or step.state is None or self._first_false(model, self._invariants, old, old):
             return
         # The first proof's invariants are false if any element of a comprehension fails, even one that Python skips.
@@ -133,7 +132,8 @@ class SecondInduction:
         if any(comparison.can_be(fails, True) for fails in failures):
             return
         if name := self._first_false(model, self._goals, old, step.state):
-            detail = f"in {model}, {action.name}{arguments} violates {name}, although all invariants hold in {old!r}"
+            call = f"{step.action}{dict(step.arguments)}"
+            detail = f"in {model}, {call} violates {name}, although all invariants hold in {old!r}"
             raise EncodingMismatch(f"the inductive step of {name}", detail)
 
     def _first_false(self, model: Model, goals: Sequence[PropertySubject], old: State, new: State) -> str | None:

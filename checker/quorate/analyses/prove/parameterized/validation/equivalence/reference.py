@@ -110,7 +110,8 @@ class FixedSizeReference:
         return State(self.model._meta.variables, tuple(decoded))
 
     def decode_arguments(self, step: SymbolicStep, solution: Any) -> dict[str, Any]:
-        pairs = zip(step.action.choices, step.choices, strict=True)
+        """Return the arguments that a z3 model describes. Python takes no picks, which come last."""
+        pairs = zip(step.action.arguments, step.choices, strict=False)
         return {choice.name: encoder_for(choice.domain.type).decode(value, solution) for choice, value in pairs}
 
 

@@ -8,10 +8,13 @@ from typing import Any
 from quorate.compiler import ir
 from quorate.language.types import MapType
 
+MAX_FAN_OUT = 1 << 20
+
 
 def max_fan_out(action: ir.ActionIR) -> int:
     """Return the maximum number of steps that `action` can take from one state."""
-    return math.prod(_max_domain_size(choice.domain) for choice in action.choices)
+    arguments = math.prod(_max_domain_size(choice.domain) for choice in action.arguments)
+    return arguments * math.prod(pick.max_candidates for pick in action.picks)
 
 
 def _max_domain_size(domain: ir.Domain) -> int:
