@@ -195,7 +195,7 @@ class Fold:
 
 @dataclass(frozen=True)
 class Do:
-    """A block expression for an inlined helper: statements that write no state, followed by a result."""
+    """A block expression for an inlined helper or a pick: statements that write no state, followed by a result."""
 
     type: Type
     body: tuple[Statement, ...]

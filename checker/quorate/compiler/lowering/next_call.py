@@ -5,7 +5,6 @@ from __future__ import annotations
 import ast
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.lowering.aggregates import or_default
 from quorate.compiler.lowering.collections import check_iteration_order, is_unordered, pick_error
 from quorate.compiler.lowering.context import LoweringContext
@@ -46,11 +45,7 @@ def _pick(
 
     The list evaluates every element. That adds no error, because any element can come first.
     """
-    slots = [loop.slot for loop in loops if is_unordered(loop.domain)]
-    ctx.unordered_loops |= dict.fromkeys(slots, pick_error(ctx, call))
-    # But a guard that is false for one element must not disable the others.
-    if any(isinstance(node, ir.Guard) and node.kind != "assert" for node in walk_ir((loops, element))):
-        ctx.interpreted_picks.update(slots)
+    ctx.unordered_loops |= {loop.slot: pick_error(ctx, call) for loop in loops if is_unordered(loop.domain)}
 
     def first_item(items: ir.Expr) -> ir.Expr:
         first = ir.Index(element.type, items, ZERO, ctx.new_site("empty", call))

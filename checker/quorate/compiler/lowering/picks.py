@@ -77,7 +77,7 @@ class _PickRewriter:
             case ir.Do(_, _, result):
                 return self._source_of_order(result)
             case ir.Fold(_, "seq", (ir.Loop(slot, ir.Elements(kind, container) as domain),)):
-                if slot in self.ctx.interpreted_picks:
+                if slot in self.ctx.loops_in_enabled:
                     return None
                 is_set = is_unordered(domain) and dict not in container.type.made_as
                 return kind if is_set else self._source_of_order(container)
@@ -138,9 +138,6 @@ class _PickRewriter:
         is_empty = ir.Operate(BOOL, "eq", (length_of(ctx, items), ZERO))
         # `items[0]` would fail too, but it would count as a use of the order.
         failure = replace(first, container=ir.Display(SeqType(kind, 1), (), first.site))
-        body = (
-            ir.Assign(items.slot, first.container),
-            ir.Branch(is_empty, (ir.Assign(ctx.new_slot(kind), failure),), ()),
-            ir.Guard("require", ir.Operate(BOOL, "contains", (items, argument)), site),
-        )
-        return ir.Do(kind, body, argument)
+        guard = ir.Guard("require", ir.Operate(BOOL, "contains", (items, argument)), site)
+        result = ir.Choose(kind, is_empty, failure, ir.Do(kind, (guard,), argument))
+        return ir.Do(kind, (ir.Assign(items.slot, first.container),), result)
