@@ -32,6 +32,14 @@ def bounds_checks_in_random_tests(request):
         yield
 
 
+@pytest.fixture(params=["compiled", "interpreted"])
+def picks(request, monkeypatch):
+    """Run a test with compiled picks, and again with all picks left to CPython."""
+    if request.param == "interpreted":
+        monkeypatch.setattr("quorate.compiler.lowering.bodies.with_picks_as_arguments", lambda ctx, action: action)
+    return request.param
+
+
 @pytest.fixture(scope="session", name="module")
 def module_of_this_folder():
     """Return a function that imports a helper module of this folder."""

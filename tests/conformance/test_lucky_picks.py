@@ -24,11 +24,12 @@ from quorate import (
     require,
     rerun,
 )
+from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import NeedsLuck
 from quorate.execution.rerun_outcome import Gone, Still
 from quorate_reports.text.wording import trace_headline
 
-pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled, pytest.mark.usefixtures("picks")]
 
 
 class Jobs(Model):
@@ -81,6 +82,11 @@ class Spins(Jobs):
         require(not self.done)
         self.turn = not self.turn
         self.done = next(iter(self.pending)) == 2
+
+
+@pytest.mark.parametrize("model", [Jobs, Stutters, Ties, InABag, Spins])
+def test_both_engines_run_the_picks(model, picks):
+    assert (ModelBuild(model).fallback() is None) == (picks == "compiled")
 
 
 @pytest.mark.parametrize("name", ["finishes", "can_finish", "is_answered"])

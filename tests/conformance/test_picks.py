@@ -116,23 +116,25 @@ def test_each_candidate_gives_a_successor(model, body, values):
     instance = model(body)
     [start] = instance.initial_states()
     assert sorted(step.state["x"] for step in instance.successors(start)) == values
-    assert ModelBuild(instance).fallback() is not None
+    build = ModelBuild(instance)
+    assert build.fallback() is not None or build.system().actions[0].picks
 
 
 @pytest.mark.slow_after_first
 @pytest.mark.never_sampled
 @pytest.mark.parametrize(("body", "values"), PICKS)
 def test_the_search_and_the_recheck_take_each_candidate(model, body, values):
-    result = check(model(body, "@invariant\ndef small(self):\n    return self.x < 99"), strategy="exact")
+    build = ModelBuild(model(body, "@invariant\ndef small(self):\n    return self.x < 99"))
+    result = check(build, strategy="exact")
     assert isinstance(result.verdict, Holds)
     assert result.states.distinct == result.states.generated == 1 + len(values)
     assert result.recheck.is_complete
-    assert [warning.code for warning in result.python_warnings] == ["Q911"]
+    assert [warning.code for warning in result.python_warnings] == ([] if build.fallback() is None else ["Q911"])
 
 
-def test_a_proof_refuses_a_pick_and_shows_the_rewrite(model):
+def test_a_proof_refuses_a_second_pick_and_shows_the_rewrite(model):
     with pytest.raises(NotCompiledError) as refusal:
-        ModelBuild(model("self.x = s.pop()")).system()
+        ModelBuild(model("s.pop()\nself.x = s.pop()")).system()
     assert "@action(x=" in refusal.value.diagnostics[0].hint
 
 

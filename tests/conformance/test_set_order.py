@@ -13,7 +13,7 @@ import pytest
 
 from quorate import check, prove
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import Exit, LoadError, NotCompiledError
+from quorate.data.errors import Exit, LoadError
 from quorate.language.loading.finder import find_model
 
 pytestmark = [pytest.mark.never_sampled, pytest.mark.slow_after_first]
@@ -162,8 +162,9 @@ def test_code_that_depends_on_the_order_has_every_outcome(model, body):
     assert len(expected) > 1 or expected == {FAILS}
     instance = model(body)
     assert outcomes(instance) == expected
-    with pytest.raises(NotCompiledError):
-        ModelBuild(instance).system()
+    if (build := ModelBuild(instance)).fallback() is None:
+        assert build.system().actions[0].picks
+        assert check(build, strategy="exact").states.distinct == 1 + len(expected)
 
 
 @pytest.mark.parametrize(
@@ -254,18 +255,19 @@ for n in self.N:
         ("(e.index, e.owner.index, e.rest.value // 3)", {11, 12}),
     ],
 )
-def test_a_key_compiles_only_if_it_has_every_field(model, pick, key, expected):
+def test_a_key_ignores_the_order_only_if_it_has_every_field(model, pick, key, expected):
     best = pick.format("self.entries", f"lambda e: {key}")
     instance = model(f"{FILL}best = {best}\nself.x = 10 * best.owner.index + best.rest.value", ENTRIES)
     assert outcomes(instance) == expected
-    assert (ModelBuild(instance).fallback() is None) == (len(expected) == 1)
+    build = ModelBuild(instance)
+    assert (build.fallback() is None and not build.system().actions[0].picks) == (len(expected) == 1)
     assert check(instance, strategy="exact").assert_holds().states.distinct == 1 + len(expected)
 
 
 def test_a_record_without_fields_ties_with_none(model):
     members = "Ping = Message()\npings = Set(Ping | None, init={None, Ping()})"
     instance = model("self.x = 1 + int(max(self.pings, key=lambda p: -self.x) is None)", members)
-    assert ModelBuild(instance).fallback() is not None
+    assert ModelBuild(instance).system().actions[0].picks
     assert outcomes(instance) == {1, 2}
 
 
@@ -317,9 +319,9 @@ def test_an_invariant_hides_no_error_behind_an_early_stop(model, condition, comp
     assert check(instance, strategy="exact").exit_code == code
 
 
-def test_a_proof_refuses_a_pick_from_the_state(model):
-    with pytest.raises(NotCompiledError):
-        prove(model("self.x = next(iter(self.four))", "@invariant\ndef first(self):\n    return self.x < 2"))
+def test_a_proof_covers_every_candidate_of_a_pick(model):
+    instance = model("self.x = next(iter(self.four))", "@invariant\ndef first(self):\n    return self.x < 2")
+    assert prove(instance).verdict.name == "violated"
 
 
 def test_a_loop_with_too_many_orders_is_refused(model, monkeypatch):

@@ -19,6 +19,7 @@ import pytest
 from sample_sizes import scaled_range
 
 from quorate import check, prove
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, UsageError
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proved, Violated
 from quorate.execution.rerun import rerun
@@ -406,13 +407,22 @@ def exact_results(model, names, draft):
 
 
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.full) for seed in scaled_range(2, 42))])
-@pytest.mark.parametrize("features", PAIRS, ids="+".join)
-def test_every_engine_agrees_with_the_oracle(features, seed, tmp_path, monkeypatch):
+@pytest.mark.parametrize(
+    ("features", "picks"),
+    [
+        pytest.param(pair, picks, id=f"{'+'.join(pair)}-{picks}")
+        for pair in PAIRS
+        for picks in (("compiled", "interpreted") if "picks" in pair else ("compiled",))
+    ],
+    indirect=["picks"],
+)
+def test_every_engine_agrees_with_the_oracle(features, picks, seed, tmp_path, monkeypatch):
     draft = Draft(features, seed)
     path = tmp_path / "draft.py"
     path.write_text(draft.source(), encoding="utf-8")
     model = runpy.run_path(str(path))["Checked"]
     expected = expected_outcomes(draft)
+    assert picks == "interpreted" or ModelBuild(model).fallback() is None
 
     results = exact_results(model, expected, draft)
     assert {"progress", "can_progress", "stays_safe"} <= {item.name for item in results}

@@ -10,6 +10,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -145,6 +146,23 @@ def test_python_tests_of_the_latest_release_pass(project):
 def test_baseline_with_collection_arguments_loses_no_claim(project):
     """The fingerprint of an action includes every field of the domains of its arguments."""
     assert run(["test", "--workers", "1", "--fresh"]) == 0
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("project", [HERE / "picks"], indirect=True, ids=lambda path: path.name)
+def test_baseline_of_interpreted_picks_keeps_its_counts(project):
+    """CPython counted the candidates with equal outcomes as one step, so compiled picks must do the same."""
+
+    def counts():
+        [entry] = tomllib.loads(Path("quorate.lock").read_text("utf-8"))["check"]
+        return [entry[key] for key in ("generated", "cut", "digest", "actions", "properties")]
+
+    recorded = counts()
+    assert run(["test", "--workers", "1", "--fresh"]) == 0
+    Path("quorate.lock").unlink()
+    assert run(["test", "--workers", "1", "--update"]) == 0
+    assert counts() == recorded
 
 
 @pytest.mark.slow

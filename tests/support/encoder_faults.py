@@ -593,6 +593,13 @@ SHARED = [
         "    keys = _split_key(key)[:1]\n",
         "BestCandidate",
     ),
+    Fault(
+        "a pick admits only the first node",
+        "quorate.compiler.lowering.picks",
+        'ir.Operate(BOOL, "contains", (items, argument))',
+        'ir.Operate(BOOL, "eq", (ir.Const(kind, 0), argument))',
+        "TiedCandidates",
+    ),
 ]
 
 FAULTS = {fault.name: fault for fault in (*FORMULAS, *AXIOMS, *INITIAL_STATES, *CHECKPOINTS, *SHARED)}

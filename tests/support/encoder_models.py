@@ -121,6 +121,15 @@ class BestCandidate(Model):
         self.chosen = self.progress[best]
 
 
+class TiedCandidates(BestCandidate):
+    """It picks from a copy of `alive`, which has no order even under the fixture `ascending_sets`."""
+
+    def choose(self):
+        require(2 * len(self.alive) > self.nodes)
+        best = max(set(self.alive), key=lambda n: self.epoch[n])
+        self.chosen = self.progress[best]
+
+
 class Accounts(Cluster):
     Payment = Message(dst=Cluster.N, amount=Int(1, 2))
     reserve = Int(0, 1000, init=0)

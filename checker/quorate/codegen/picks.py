@@ -7,18 +7,17 @@ does not reach the guard runs once.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 
 from quorate.codegen.context import EmitContext
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal
-from quorate.codegen.llvm.module import I64, Value, i64
-from quorate.codegen.llvm.words import WordIndex, fold_words
+from quorate.codegen.llvm.module import I64, BasicBlock, Value, i64
+from quorate.codegen.llvm.words import ALL_BITS, copy_words, differing_bits
 from quorate.codegen.packing import access
 from quorate.compiler import ir
 
-MAX_REMEMBERED_OUTCOMES = 1024
-_HASH_FACTOR = 0x1E37_79B9_7F4A_7C15
+MAX_TABLE_WORDS = 4096
 
 
 @contextmanager
@@ -54,35 +53,29 @@ def emit_pick(ctx: EmitContext, items: ir.Expr, slot: int) -> None:
     ctx.assign_local(slot, access.load(b, access.cell_ref(b, candidates, index)))
 
 
-class DistinctOutcomes:
-    """The hashes of the outcomes of one step so far. As in CPython, the statistics count equal outcomes once.
+class SeenOutcomes:
+    """The outcomes of one step so far, each of `words` words. As in CPython, equal outcomes are only one step.
 
-    Every outcome is still output, so a collision or a full table can affect only those counts.
+    Once the table is full, an outcome may repeat, which only raises the number of steps.
     """
 
-    def __init__(self, b: LLVMBuilder, picks: Sequence[ir.Pick]) -> None:
+    def __init__(self, b: LLVMBuilder, picks: Iterable[ir.Pick], words: int) -> None:
         self.b = b
-        self.capacity = min(math.prod(pick.max_candidates for pick in picks), MAX_REMEMBERED_OUTCOMES)
-        self.hashes = b.stack_array(I64, self.capacity)
+        self.words = words
+        self.capacity = min(math.prod(pick.max_candidates for pick in picks), 1 + MAX_TABLE_WORDS // words)
+        self.table = b.stack_array(I64, self.capacity * words)
         self.count = b.variable(I64, i64(0))
 
-    def add_state(self, state: Value, words: int) -> Value:
-        """Emit `add` for a successor."""
+    def add_or_skip(self, outcome: Value, skip: BasicBlock) -> None:
+        """Emit code that records the outcome at an address, or jumps to `skip` if it has been seen."""
         b = self.b
-
-        def mix(digest: Value, word: WordIndex) -> Value:
-            product = b.mul(b.xor(digest, b.load_at(state, word)), i64(_HASH_FACTOR))
-            return b.xor(product, b.lshr(product, i64(32)))
-
-        return self.add(fold_words(b, words, i64(_HASH_FACTOR), mix))
-
-    def add(self, digest: Value) -> Value:
-        """Emit code that records an outcome. Its result is 1 if the outcome is new, and otherwise 0."""
-        b = self.b
-        is_new = b.variable(I64, i64(1))
+        masks = dict.fromkeys(range(self.words), ALL_BITS)
         with b.for_range(0, self.count.get(), hint="scalar") as position:
-            is_new.set(b.select(b.icmp_unsigned("==", b.load_at(self.hashes, position), digest), i64(0), is_new.get()))
+            difference = differing_bits(b, self._entry(position), outcome, masks)
+            b.branch_if(b.icmp_unsigned("==", difference, i64(0)), skip)
         with b.if_(b.icmp_unsigned("<", self.count.get(), i64(self.capacity))):
-            b.store_at(self.hashes, self.count.get(), digest)
-            self.count.add(is_new.get())
-        return is_new.get()
+            copy_words(b, self._entry(self.count.get()), outcome, self.words)
+            self.count.add(i64(1))
+
+    def _entry(self, position: Value) -> Value:
+        return self.b.gep(self.table, self.b.mul(position, i64(self.words)))

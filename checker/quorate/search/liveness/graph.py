@@ -176,6 +176,7 @@ class TransitionGraph:
 
     def _resolve_targets(self, pending: int, done: int) -> None:
         """Append the `pending` edges in the search's scratch batch to the `done` ones."""
+        assert done + pending <= len(self.targets), "the graph has more edges than the search counted"
         store, search = self.search.store, self.search
         missing = self.resolve(
             store.states_address,
