@@ -235,7 +235,7 @@ class Spec(Model):
     def is_small(self):
         return self.x < 2
 
-    @probability
+    @chance
     def ends_high(self):
         return self.x == 2
 

@@ -163,6 +163,7 @@ def test_baseline_of_interpreted_picks_keeps_its_counts(project):
     Path("quorate.lock").unlink()
     assert run(["test", "--workers", "1", "--update"]) == 0
     assert counts() == recorded
+    assert "interpreted" not in Path("quorate.lock").read_text("utf-8")
 
 
 @pytest.mark.slow

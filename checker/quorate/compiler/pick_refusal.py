@@ -13,5 +13,5 @@ def refuse_picks(system: ir.System, analysis: str) -> None:
     spans = dict.fromkeys(system.sites[pick.site].span for action in system.actions for pick in action.picks)
     if spans:
         message = "this picks an arbitrary element of a set"
-        errors = tuple(Diagnostic("Q111", message, span, ARGUMENT_HINT, is_limit=True) for span in spans)
+        errors = tuple(Diagnostic("Q111", message, span, ARGUMENT_HINT) for span in spans)
         raise NotCompiledError(f"{analysis} does not support the picks of {system.name}", diagnostics=errors)

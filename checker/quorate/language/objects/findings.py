@@ -28,7 +28,9 @@ class ObjectFindings:
     """The findings by action name. `compiled` comes from the IR, and `observed` from the steps that ran on objects."""
 
     on_objects: dict[str, bool] = field(default_factory=dict)
-    """Whether an action runs on plain objects, which it does unless it compiles."""
+    """Whether an action runs on plain objects, which it does unless it compiles without picks."""
+    with_compiled_picks: set[str] = field(default_factory=set)
+    """The actions that compile, but that CPython replays on objects because they pick from a set."""
     conditions_on_objects: set[Callable[..., Any]] = field(default_factory=set)
     prepared_for_picks: set[Callable[..., Any]] = field(default_factory=set)
     compiled: dict[str, ObjectEffects] = field(default_factory=dict)

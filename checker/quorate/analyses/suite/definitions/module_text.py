@@ -25,7 +25,8 @@ SHIPPED_PACKAGES = frozenset({"quorate_models", "quorate_invariants"})
 def describe_interpreted_parts(model: Model) -> dict[str, str]:
     """Return the part of the setting that names the code which a check has run in CPython."""
     findings = model._object_findings
-    names = [name for name, is_interpreted in findings.on_objects.items() if is_interpreted]
+    on_objects = {name for name, is_on_objects in findings.on_objects.items() if is_on_objects}
+    names = list(on_objects - findings.with_compiled_picks)
     properties = (*model._meta.model_properties(), *model._meta.constraints())
     names += [prop.name for prop in properties if not findings.conditions_on_objects.isdisjoint(prop.conditions)]
     return dict.fromkeys((INTERPRETED + name for name in sorted(names)), module_digest(model)) if names else {}
