@@ -14,7 +14,7 @@ from quorate.language.fair_loss import fair_loss_networks
 from quorate.language.inspection.sparse_networks import reject_sparse_networks, sparse_networks
 from quorate.language.model import Model
 from quorate.language.properties.base import Property
-from quorate.language.transform.generated_steps import UNCAUGHT
+from quorate.language.transform.generated_steps import UNCAUGHT, step_label
 from quorate.language.types import version_types
 from quorate.search.cover.plan import CoverPlan, plan_covering
 from quorate.search.options import SearchOptions
@@ -36,9 +36,12 @@ def _obstacle(build: ModelBuild, prop: Property) -> str | None:
         return f"it decides only safety, and {join_names(LIVENESS_KINDS)} under fairness without where="
     if build.fallback([prop]) is not None:
         return "it decides liveness only if all code compiles"
+    system = build.system([prop])
+    if picking := [step_label(model, action.name) for action in system.actions if action.picks]:
+        return f"it decides only safety, because {picking[0]} picks from a set"
     if fair_loss_networks(model._meta.variables):
         try:
-            local_graph_plan(model, build.system([prop]))
+            local_graph_plan(model, system)
         except UsageError as error:
             return f"under fair loss, {error.message}"
     return None

@@ -11,7 +11,6 @@ from quorate.codegen.kernel import Kernel, PythonCost, build_kernel
 from quorate.codegen.llvm.jit import CompiledModule
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.fallback import Fallback
-from quorate.execution.pick_orders import can_be_deadlock
 from quorate.language.types import NodeType
 from quorate.search.python_parts.runs import Runs
 from quorate.search.python_parts.tables import Tables
@@ -73,6 +72,3 @@ class MixedKernel(Kernel):
         self.tables.link(code)
         if not code.quick:
             self.tables.optimize()
-
-    def can_be_deadlock(self, state: tuple[int, ...]) -> bool:
-        return can_be_deadlock(self.runs.model, self.codec.decode(state, self.runs.model._meta.variables))

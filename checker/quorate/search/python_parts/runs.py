@@ -87,6 +87,7 @@ class Runs:
             and not (kind.contents.has_bits or isinstance(kind.contents, SparseSetType))
         }
         self.count = 0
+        self.has_picked = False
         self.seconds = 0.0
         """The CPU time of all misses."""
         self._runners = [
@@ -246,12 +247,17 @@ class StepRunner:
             if outcome.ending != Ending.TAKEN:
                 updates = [update for update in updates if update.variable in self.runs.bounded_networks]
             outcomes[outcome._replace(updates=in_canonical_order(updates))] = None
-        return _unless_disabled(outcomes)
+        return self._result_of(outcomes)
 
     def run_plainly(self, key: int) -> tuple[Outcome, ...] | bool:
         state, arguments, _ = self._begin(key)
         results = self.runs.model._interpreter.outcomes(self.action, arguments, self.runs.decode(state))
-        return _unless_disabled(self._outcome_of(step) for _, step in results)
+        return self._result_of(self._outcome_of(step) for _, step in results)
+
+    def _result_of(self, outcomes: Iterable[Outcome]) -> tuple[Outcome, ...] | bool:
+        listed = tuple(outcomes)
+        self.runs.has_picked |= len(listed) > 1
+        return False if listed == (Outcome(Ending.DISABLED),) else listed
 
     def _outcome_of(self, step: Transition | None) -> Outcome:
         if step is None:
@@ -273,11 +279,6 @@ class StepRunner:
 
 def _fails(result: bool | tuple[Outcome, ...] | None) -> bool:
     return result is None or (isinstance(result, tuple) and any(item.ending == Ending.FAILED for item in result))
-
-
-def _unless_disabled(outcomes: Iterable[Outcome]) -> tuple[Outcome, ...] | bool:
-    listed = tuple(outcomes)
-    return listed != (Outcome(Ending.DISABLED),) and listed
 
 
 def _contains(outer: Span, inner: Span) -> bool:
