@@ -11,6 +11,7 @@ from typing import Any
 
 from quorate.language.objects.cells import immutable_fields
 from quorate.language.objects.containers import PlainBag, PlainDict, PlainFrozenSet, PlainList, PlainSet, PlainTuple
+from quorate.language.objects.lazy_objects import UNBUILT, LazyDict, is_built, lazy_record_class
 from quorate.language.objects.python_sets import AnyOrderFrozenSet, AnyOrderSet
 from quorate.language.types import (
     UNSET,
@@ -25,6 +26,7 @@ from quorate.language.types import (
     Type,
     UnionType,
 )
+from quorate.language.types.compound import LazyItems
 from quorate.language.types.record_objects import RecordObject
 
 Getter = Callable[[Any, Any], Any]
@@ -42,6 +44,25 @@ class Builder:
 
     def build(self, value: Any) -> Any:
         """Return a new object for a value of the state."""
+        return value
+
+    def build_lazily(self, value: Any) -> Any:
+        """Like `build`, but the object of a value with `LazyItems` builds each part on first use."""
+        return self.build(value)
+
+    def save(self, item: Any, original: Any) -> Any:
+        """Return the value of the object in a cell that had the value `original`, which is that very value if nothing
+        has changed. Raise ModelFault if it is outside the type."""
+        parts = item if type(item) is LazyDict else getattr(item, "__dict__", None)
+        if type(parts) is not LazyDict or parts.source is not original or parts.keys() != parts.layout.keys():
+            value = self.kind.check(item)
+            return original if value == original else value
+        # The object is still in its own cell, so the parts that were never built are unchanged.
+        value = original
+        for key, part in dict.items(parts):
+            old = parts.originals.get(key, UNBUILT)
+            if part is not old and (new := parts.layout[key][1].save(part, old)) is not old:
+                value = value._with_component(key, new)
         return value
 
     def adopt(self, holder: Any, key: Any, get: Getter = operator.getitem, put: Setter = operator.setitem) -> None:
@@ -137,10 +158,22 @@ class _RecordBuilder(_CompoundBuilder):
         super().__init__(kind)
         immutable = immutable_fields(kind.python_class)
         self._fields = {name: builder_for(part, 0 if name in immutable else None) for name, part in kind.fields.items()}
+        self._layout = {name: (kind.positions[name], field) for name, field in self._fields.items()}
         self._collections = {name: field for name, field in self._fields.items() if field.has_collections}
         self.has_collections = bool(self._collections)
         self._has_nested_objects = any(field.has_objects for field in self._fields.values())
         self.cls = kind.python_class or type(kind.describe(), (RecordObject,), {"_type": kind})
+
+    @functools.cached_property
+    def _lazy_class(self) -> type | None:
+        return lazy_record_class(self.cls, self._fields)
+
+    def build_lazily(self, value: Any) -> Any:
+        if not isinstance(value._items, LazyItems) or self._lazy_class is None:
+            return self.build(value)
+        record: Any = object.__new__(self._lazy_class)
+        object.__setattr__(record, "__dict__", LazyDict.of(value, self._layout))
+        return record
 
     def _build(self, value: Any) -> Any:
         items = value._items
@@ -157,9 +190,10 @@ class _RecordBuilder(_CompoundBuilder):
     def _adopted(self, item: Any, *, is_unshared: bool) -> Any:
         # An object of the user's that has another name may be a module-level constant.
         is_own = isinstance(item, RecordObject) or is_unshared
-        if is_own and type(item) is self.cls and not self.kind.is_tuple:
+        if is_own and item.__class__ is self.cls and not self.kind.is_tuple:
             for name, field in self._collections.items():
-                field.adopt(item, name, getattr, object.__setattr__)
+                if type(item) is self.cls or is_built(vars(item), name):
+                    field.adopt(item, name, getattr, object.__setattr__)
         return item
 
 
@@ -224,6 +258,14 @@ class MapBuilder(_CompoundBuilder):
     def _keys(self) -> list[Any]:
         return list(map(self.key.build, self.kind.key_type.values()))
 
+    @functools.cached_property
+    def _layout(self) -> dict[Any, tuple[int, Builder]]:
+        return {key: (rank, self.entry) for rank, key in enumerate(self._keys)}
+
+    def build_lazily(self, value: Any) -> Any:
+        is_lazy = isinstance(value._items, LazyItems) and not self.kind.key_type.is_mutable
+        return LazyDict.of(value, self._layout) if is_lazy else self.build(value)
+
     def _build(self, value: Any) -> Any:
         if self.kind.key_type.is_mutable:
             # Python cannot hash such a key.
@@ -238,9 +280,10 @@ class MapBuilder(_CompoundBuilder):
         elif is_total and list(item) != self._keys:
             # A map iterates in the order of its keys.
             item.update([(key, item.pop(key)) for key in self._keys])
-        if self.entry.has_collections and type(item) is PlainDict:
+        if self.entry.has_collections and type(item) in (PlainDict, LazyDict):
             for key in item:
-                self.entry.adopt(item, key)
+                if is_built(item, key):
+                    self.entry.adopt(item, key)
         return item
 
 
@@ -268,7 +311,7 @@ class Entries(MutableMapping[Any, Any]):
         key = self._checked(key)
         if key not in self.objects:
             self._originals[key] = self._value[key]
-            self.objects[key] = entry.build(self._originals[key])
+            self.objects[key] = entry.build_lazily(self._originals[key])
             if self.on_build is not None:
                 self.on_build(self.objects[key])
         elif entry.has_collections:
@@ -338,7 +381,7 @@ class Entries(MutableMapping[Any, Any]):
         """Return the value of the state. It is the very value that the map was built from if nothing has changed."""
         value = self._value
         for key, item in self.objects.items():
-            entry = self._builder.entry.kind.check(item)
-            if entry != self._originals.get(key, UNSET):
+            original = self._originals.get(key, UNSET)
+            if (entry := self._builder.entry.save(item, original)) is not original:
                 value = value._with_component(key, entry)
         return value

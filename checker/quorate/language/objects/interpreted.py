@@ -42,6 +42,8 @@ def run_step(action: Action, body: Body, view: Any, arguments: Mapping[str, Any]
             placed = list(walk_objects(step.objects))
             pairs += shared_cells(placed, constants.objects)
         except ModelFault as fault:
+            # The run on values has no objects.
+            ACTIVE_HISTORY.set(None)
             raise _located(fault, lambda: body(interpreter.restart(view), **arguments)) from None
         moves += history.moves(placed)
     finally:

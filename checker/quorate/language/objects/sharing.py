@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextvars import ContextVar
+from itertools import repeat
 from typing import Any
 
 from quorate.language.code_analysis.containers import is_plain_mapping
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.cells import Cell
 from quorate.language.objects.containers import PlainBag, PlainFrozenSet
+from quorate.language.objects.lazy_objects import LazyDict
 from quorate.language.types import ModelFault
-from quorate.language.types.python_classes import field_names, fields_of, is_data_object
+from quorate.language.types.python_classes import cached_by_class, field_names, fields_of, is_data_object
 from quorate.language.types.record_objects import RecordObject
 
 
@@ -23,11 +26,11 @@ def walk_objects(variables: Mapping[str, Any]) -> Iterator[tuple[Cell, Any]]:
 def _walk(pending: list[tuple[Cell, Any]]) -> Iterator[tuple[Cell, Any]]:
     entered: set[int] = set()
     for cell, item in pending:  # the list grows
-        if (parts := _parts(item)) is not None:
+        if (parts_of := _parts_function(item)) is not None:
             yield cell, item
             if id(item) not in entered:
                 entered.add(id(item))
-                pending += [((*cell, step), part) for step, part in parts]
+                pending += [((*cell, step), part) for step, part in parts_of(item) if _parts_function(part)]
 
 
 class ObjectHistory:
@@ -43,7 +46,16 @@ class ObjectHistory:
             # An empty tuple is the same object everywhere.
             if type(item) is not tuple or item:
                 handle = _handle(item)
-                self._objects[id(handle)] = place, handle, _contents(handle)
+                contents = _contents(handle)
+                self._objects[id(handle)] = place, handle, contents
+                if type(handle) is LazyDict:
+                    handle.on_build = functools.partial(self._note_part, place, contents, handle is not item)
+
+    def _note_part(self, cell: Cell, contents: list[Any], is_field: bool, key: Any, position: int, part: Any) -> None:
+        """Record a part that a lazy object has just built, as if it had been there from the start."""
+        contents[position] = _identity(part)
+        if contents[position] is not part:
+            self.note((*cell, key if is_field else None), part)
 
     def changed_cells(self) -> list[Cell]:
         """Return the original cells of the objects that have changed in place, now or at an earlier comparison."""
@@ -60,7 +72,7 @@ class ObjectHistory:
             except ModelFault:
                 now = None
             # Comparing with a lazy map would read all its entries.
-            if now is not contents and (isinstance(handle, Entries) or now != contents):
+            if now is not contents and (type(handle) is Entries or now != contents):
                 self._changed[key] = cell
 
     def moves(self, placed: Iterable[tuple[Cell, Any]]) -> Iterator[tuple[Cell, Cell]]:
@@ -82,16 +94,24 @@ def before_write(item: Any) -> Any:
 
 def _handle(item: Any) -> Any:
     """Return what stands for an object. A reference to a dataclass would keep `Builder.adopt` from converting it."""
-    return getattr(item, "__dict__", item) if is_data_object(item) else item
+    return item.__dict__ if _is_record_with_dict(item) else item
+
+
+@cached_by_class
+def _is_record_with_dict(item: Any) -> bool:
+    return (is_data_object(item) or isinstance(item, RecordObject)) and hasattr(item, "__dict__")
 
 
 def _contents(handle: Any) -> Any:
     """Return a shallow snapshot, which has only the identities of the objects inside."""
-    if isinstance(handle, Entries):
-        return handle.value()
-    if isinstance(handle, set | PlainBag):
-        return set(handle) if isinstance(handle, set) else list.copy(handle)
-    return [part if _parts(part) is None else id(_handle(part)) for _, part in _parts(handle) or ()]
+    parts_of = _parts_function(handle)
+    if parts_of is _no_parts:
+        return list.copy(handle) if isinstance(handle, PlainBag) else set(handle)
+    return handle.value() if type(handle) is Entries else [_identity(part) for _, part in parts_of(handle)]
+
+
+def _identity(part: Any) -> Any:
+    return part if _parts_function(part) is None else id(_handle(part))
 
 
 def shared_cells(placed: Iterable[tuple[Cell, Any]], constants: Collection[Any]) -> Iterator[tuple[Cell, Cell | None]]:
@@ -103,26 +123,39 @@ def shared_cells(placed: Iterable[tuple[Cell, Any]], constants: Collection[Any])
             for name in sorted(getattr(item, "__dict__", {}).keys() - field_names(type(item))):
                 raise ModelFault("range", f"{type(item).__name__} has no field {name!r}")
         first = first_cells.setdefault(id(item), cell)
+        if first is cell:
+            continue
         # A tuple cannot change, but the objects in it can.
         is_fixed = isinstance(item, frozenset | PlainFrozenSet) or (type(item) is tuple and not item)
-        if first is not cell and not is_fixed:
+        if not is_fixed:
             yield cell, first
 
 
-def _parts(item: Any) -> list[tuple[str | None, Any]] | None:
-    """Return the steps to the parts of an object, with those parts. Return None for a scalar."""
-    if item is None or isinstance(item, int):
-        return None
+@cached_by_class
+def _parts_function(item: Any) -> Any:
+    """Return the function that lists the steps to an object's parts, with those parts. Return None for a scalar.
+
+    No such function builds a part of a lazy object.
+    """
     if isinstance(item, set | frozenset | PlainBag):
-        return []
-    if isinstance(item, RecordObject):
-        return list(vars(item).items())
+        return _no_parts
     if isinstance(item, Entries):
-        return [(None, part) for part in item.objects.values()]
-    if is_data_object(item):
-        return list(fields_of(item).items())
+        return lambda entries: zip(repeat(None), entries.objects.values())
+    if isinstance(item, RecordObject) or is_data_object(item):
+        return _fields
     if isinstance(item, list | tuple):
-        return [(None, part) for part in item]
-    if is_plain_mapping(item):
-        return [(None, part) for part in item.values()]
-    return None
+        return lambda items: zip(repeat(None), items)
+    if type(item) is LazyDict:
+        return lambda entries: zip(repeat(None), dict.values(entries))
+    return (lambda entries: zip(repeat(None), entries.values())) if is_plain_mapping(item) else None
+
+
+def _no_parts(_: Any) -> tuple[()]:
+    return ()
+
+
+def _fields(record: Any) -> Iterable[tuple[str, Any]]:
+    stored = getattr(record, "__dict__", None)
+    if type(stored) is LazyDict or isinstance(record, RecordObject):
+        return dict.items(vars(record))
+    return fields_of(record).items()

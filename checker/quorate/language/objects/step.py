@@ -77,7 +77,7 @@ class ObjectStep:
             if self._history is not None:
                 built.on_build = functools.partial(self._history.note, (name, None))
         else:
-            built = builder.build(value)
+            built = builder.build_lazily(value)
         if self._history is not None:
             self._history.note((name,), built)
         return built
@@ -114,15 +114,13 @@ class ObjectStep:
             original = self._originals.get(name, UNSET)
             try:
                 if name not in self._lazy_maps:
-                    value = self._builders[name].kind.check(item)
-                    is_changed = value != original
+                    value = self._builders[name].save(item, original)
                 else:
                     # Comparing with a lazy map would read all its entries.
                     value = item.value() if item is self._lazy_maps[name] else self._builders[name].kind.check(item)
-                    is_changed = value is not original
             except ModelFault as fault:
                 raise ModelFault(fault.kind, f"when the step ends, {name} does not fit its type: {fault}") from None
-            if is_changed:
+            if value is not original:
                 changed[name] = value
         return changed
 

@@ -19,6 +19,7 @@ from types import (
     MethodDescriptorType,
     MethodType,
     MethodWrapperType,
+    ModuleType,
     SimpleNamespace,
     WrapperDescriptorType,
 )
@@ -31,6 +32,7 @@ from quorate.language.objects.constant_sets import constant as constant
 from quorate.language.objects.constant_sets import created as created
 from quorate.language.objects.constant_sets import with_picking_sets
 from quorate.language.objects.declared_types import object_type
+from quorate.language.objects.lazy_objects import KEY_METHODS, build_parts
 from quorate.language.objects.python_sets import AnyOrderSet, PickingSet, as_picking, picking_class
 from quorate.language.objects.sharing import ACTIVE_HISTORY
 from quorate.language.objects.sharing import before_write as before_write
@@ -52,9 +54,9 @@ from quorate.language.runtime.set_order import quantify as quantify
 from quorate.language.type_forms.aliases import running_model, running_state
 from quorate.language.types import Compound, ModelFault, NodeValue, RecordValue, SeqValue, SetValue
 from quorate.language.types.networks import ComparableNetwork
-from quorate.language.types.python_classes import CmpKey, is_data_class, is_mutable_class
+from quorate.language.types.python_classes import CACHED_CLASSES, CmpKey, cached_by_class, is_data_class, is_data_object, is_mutable_class
 from quorate.language.types.record_objects import RecordObject
-from quorate.language.types.records import as_pattern_class
+from quorate.language.types.records import RecordProxyMeta, as_pattern_class
 from quorate.language.types.unordered import Comprehension, members
 from quorate.language.types.unordered import without_picks as without_picks
 from quorate.language.types.value_kinds import kind_of
@@ -68,6 +70,9 @@ def dereference(value: Any, name: str) -> Any:
     """Return the present value of the object that the reference `name` holds."""
     if isinstance(value, Compound):
         return value._dereference(name)
+    if ACTIVE_HISTORY.get() is not None:
+        # The step runs on objects, whose names are Python's own.
+        return value
     if is_mutable_class(type(value)) and (state := running_state()) is not None:
         # Once a new object is stored, its name refers to the object in the state.
         for store in state.stores:
@@ -132,6 +137,23 @@ def callee(function: Any) -> Any:
     """Return a function that acts like `function`, except that it can be stopped, that the sets which it creates pick
     their order, and that it sees each value of the state as the Python object that it stands for."""
     function = constant(tick(function))
+    kind = type(function)
+    if kind is FunctionType or kind is MethodType:
+        owner = before_write(function.__self__) if kind is MethodType else None
+        is_ordinary = function.__module__ not in LOOPING_MODULES and function.__name__ != "__getattribute__"
+        if is_ordinary and not _has_hooked_methods(owner):
+            return function
+    if kind is type or (kind is BuiltinFunctionType and type(function.__self__) is ModuleType):
+        return _cached_substitute(function)
+    return function if issubclass(kind, RecordProxyMeta) else _substitute(function)
+
+
+@cached_by_class
+def _has_hooked_methods(owner: Any) -> bool:
+    return isinstance(owner, Set | string.Formatter | str | UserString | ComparableNetwork)
+
+
+def _substitute(function: Any) -> Any:
     if function is any or function is all:
         return functools.partial(_test_elements, function)
     if type(function) in (CmpKey, NewType):
@@ -166,6 +188,10 @@ def callee(function: Any) -> Any:
     if function is isinstance:
         return _is_instance
     return _method_or_function(function)
+
+
+_cached_substitute = functools.lru_cache(CACHED_CLASSES)(_substitute)
+"""The substitute of a class or a built-in function, which depends on nothing else."""
 
 
 def _method_or_function(function: Any) -> Any:
@@ -288,6 +314,8 @@ def _type_of(value: Any, /) -> Any:
         raise _collection_class_fault()
     if isinstance(value, RecordObject):
         return object_type(value._type)
+    if is_data_object(value):
+        return value.__class__
     return value.python_type if isinstance(value, (*CONTAINERS, PickingSet)) else type(value)
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import dataclasses
 import enum
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Self
 
 from quorate.language.types.base import UNSET, ModelFault, Type
@@ -121,6 +121,26 @@ class Compound:
         while value is not None and value._place is not None:
             value._refresh(value._place.follow())
             value = value._place.holder
+
+
+class LazyItems:
+    """The `_items` of a map or a record that a search reads one at a time. Any use but a subscript reads them all, and
+    `Type.check` returns a value without them."""
+
+    __slots__ = ()
+
+    def __iter__(self) -> Iterator[Any]:
+        raise NotImplementedError
+
+    def replaced(self, position: int, new: Any) -> LazyItems:
+        """Return a copy with another item, which this checks."""
+        raise NotImplementedError
+
+    def __eq__(self, other: object) -> bool:
+        return self is other or tuple(self) == other
+
+    def __hash__(self) -> int:
+        return hash(tuple(self))
 
 
 def note_store(place: StatePath, keys: tuple[Any, ...], value: Any) -> None:
