@@ -280,9 +280,9 @@ def reject_unobserved_changes(action: Action, arguments: Mapping[str, Any], view
 def _differs_elsewhere(kind: Type, old: Any, new: Any, node_type: NodeType, node: Any) -> bool:
     match kind:
         case MapType(key_type=key_type) if key_type == node_type:
-            return any(old[key] != new[key] for key in key_type.values() if key != node)
-        case MapType(key_type=key_type, value_type=inner):
-            return any(_differs_elsewhere(inner, old[key], new[key], node_type, node) for key in key_type.values())
+            return any(old[key] != new[key] for key in new._written_keys() if key != node)
+        case MapType(value_type=inner):
+            return any(_differs_elsewhere(inner, old[key], new[key], node_type, node) for key in new._written_keys())
         case SetType(element=element) if element == node_type:
             return bool((set(old) ^ set(new)) - {node})
     return bool(old != new)

@@ -11,16 +11,26 @@ import enum
 import gc
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from types import BuiltinMethodType, FunctionType, GeneratorType, MappingProxyType, MethodWrapperType, ModuleType
+from types import (
+    BuiltinMethodType,
+    FunctionType,
+    GeneratorType,
+    MappingProxyType,
+    MethodWrapperType,
+    ModuleType,
+    NoneType,
+)
 from typing import Any, NamedTuple
 
 from quorate.language.code_analysis.containers import reachable
-from quorate.language.objects.python_sets import as_picking, is_python_set
-from quorate.language.types import ModelFault
+from quorate.language.objects.python_sets import SET_CLASSES, as_picking, is_python_set, picking_class
+from quorate.language.types import ModelFault, NodeValue
+from quorate.language.types.python_classes import cached_by_class
 from quorate.language.types.unordered import ACTIVE_RUN
 
 NAMESPACES = (type, ModuleType, FunctionType, enum.Enum)
 """The objects that are never copied. Code names their attributes, which are constants of their own."""
+ATOM_CLASSES = frozenset({bool, int, NoneType, NodeValue})
 
 
 class _Copy(NamedTuple):
@@ -55,14 +65,19 @@ def copy_of(constant: Any) -> Any:
 
 def constant(value: Any) -> Any:
     """Return what a step reads in place of an existing object. Raise ModelFault if it would see one order of a set."""
-    if id(value) not in _COPIES and not is_python_set(value):
+    # This is the most frequent hook, so it makes no call for a value that is no set.
+    if id(value) not in _COPIES and not (issubclass(type(value), SET_CLASSES) and is_python_set(value)):
         return value
     return value if ACTIVE_RUN.get() is None else _required(value, _COPIES)
 
 
 def created(value: Any) -> Any:
     """Return what a step gets in place of the result of Python's own code, which may be a new set."""
+    if type(value) in ATOM_CLASSES:
+        return value
     is_new_set = is_python_set(value) and id(value) not in _COPIES and ACTIVE_RUN.get() is not None
+    if is_new_set and type(value) in SET_CLASSES:
+        return picking_class(type(value))(value)
     return as_picking(value) if is_new_set else constant(value)
 
 
@@ -120,5 +135,10 @@ def _copy(holder: Any, convert: Callable[[Any], Any]) -> Any:
 
 
 def _parts(value: Any) -> list[Any]:
+    return [] if _is_opaque(value) else gc.get_referents(value)
+
+
+@cached_by_class
+def _is_opaque(value: Any) -> bool:
     is_own = type(value).__module__.startswith("quorate.") or hasattr(type(value), "_declaring_classes")
-    return [] if is_own or isinstance(value, (*NAMESPACES, GeneratorType)) else gc.get_referents(value)
+    return is_own or isinstance(value, (*NAMESPACES, GeneratorType))

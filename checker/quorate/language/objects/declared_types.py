@@ -32,7 +32,8 @@ class _ObjectClass(RecordProxyMeta, type):
         kind: Any = cls._kind
         if kind.python_class is not None:
             return with_picking_sets(kind.python_class(*values, **fields))
-        fields = name_positional_fields(kind.name, kind.fields, values, fields)
+        if values:
+            fields = name_positional_fields(kind.name, kind.fields, values, fields)
         check_field_names(kind.name, kind.fields, fields)
         if kind.is_plain_tuple:
             return tuple(fields.values())

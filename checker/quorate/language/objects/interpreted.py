@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import functools
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
@@ -65,9 +66,10 @@ def _record(
 ) -> None:
     """Add the effects of a step to those of its action. Raise SharedObjectError if the model must now be refused."""
     findings = model._object_findings
-    known = findings.observed.get(action.name, ObjectEffects())
+    known = findings.observed.get(action.name) or ObjectEffects()
     pairs = [pair for pair in pairs if all(pair != shared[:2] for shared in known.shared)]
-    changed = [cell for cell in changed if all(cell != other for other, _ in known.changed)]
+    known_cells = dict(known.changed) if changed else ()
+    changed = [cell for cell in changed if cell not in known_cells]
     if pairs or changed or not set(moves) <= set(known.moved):
         shared = tuple(SharedCells(*pair, _write_span(model, action, pair)) for pair in pairs)
         writes = tuple((cell, _write_span(model, action, [cell])) for cell in changed)
@@ -108,16 +110,22 @@ def _located(fault: ModelFault, run_on_values: Callable[[], Any]) -> ModelFault:
     return fault
 
 
+@functools.lru_cache(maxsize=256)
+def _statements(model: Any, body: Body) -> list[tuple[Span, set[str | None]]]:
+    """Return each statement of an action and its helpers that writes variables, with those variables."""
+    return [
+        (node_span(node, function.__code__.co_filename), written)
+        for function in named_functions(model, [body])
+        for node in ast.walk(function_tree(function) or ast.Pass())
+        if isinstance(node, ast.Assign | ast.AugAssign | ast.Expr | ast.Delete)
+        and (written := set(map(written_variable, ast.iter_child_nodes(node))) - {None})
+    ]
+
+
 def _write_span(model: Any, action: Action, cells: Sequence[Cell | None]) -> Span:
     """Return the only statement of an action that writes the variables of some cells, or else the action's name."""
     variables = {cell[0] for cell in cells if cell is not None}
-    spans = [
-        node_span(node, function.__code__.co_filename)
-        for function in named_functions(type(model), [action.body])
-        for node in ast.walk(function_tree(function) or ast.Pass())
-        if isinstance(node, ast.Assign | ast.AugAssign | ast.Expr | ast.Delete)
-        and any(written_variable(part) in variables for part in ast.iter_child_nodes(node))
-    ]
+    spans = [span for span, written in _statements(type(model), action.body) if not variables.isdisjoint(written)]
     if len(spans) == 1:
         return spans[0]
     code = action.body.__code__

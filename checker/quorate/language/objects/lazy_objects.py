@@ -62,7 +62,7 @@ class LazyDict(PlainDict):
         return part
 
     def get(self, key: Any, default: Any = None, /) -> Any:
-        return self[key] if key in self else default  # noqa: SIM401 - this is `get`
+        return self[key] if key in self else default
 
     def __setitem__(self, key: Any, part: Any) -> None:
         # A write also reads, because the old value decides whether the step changes this object in place (Q510).

@@ -10,6 +10,7 @@ from quorate.language.types import ModelFault, untyped_sort_key
 from quorate.language.types.unordered import Comprehension, Unordered, members
 from quorate.language.types.value_kinds import kind_of
 
+SET_CLASSES = (set, frozenset)
 SET_METHODS = (
     *(f"__{prefix}{name}__" for name in ("or", "and", "sub", "xor") for prefix in ("", "r", "i")),
     *("union", "intersection", "difference", "symmetric_difference", "issubset", "issuperset", "isdisjoint"),
@@ -34,7 +35,7 @@ class PickingSet(Unordered):
 
     def _operand(self, items: Any) -> Any:
         """Return an argument of a method such as `union`, in a form whose iteration does not pick."""
-        return _builtin_class(items)(items) if isinstance(items, set | frozenset) else members(items)
+        return _builtin_class(items)(items) if isinstance(items, SET_CLASSES) else members(items)
 
     def _result(self, items: Any) -> Any:
         return as_picking(items)
@@ -58,7 +59,7 @@ def with_set_methods[T: type](cls: T) -> T:
 
 def _set_method(name: str, method: Callable[..., Any]) -> Callable[..., Any]:
     def call(self: PickingSet, *others: Any) -> Any:
-        if name.startswith("__") and not isinstance(others[0], set | frozenset):
+        if name.startswith("__") and not isinstance(others[0], SET_CLASSES):
             return NotImplemented
         result = method(self, *map(self._operand, others))
         return self._result(result) if type(result) in (set, frozenset) else result
@@ -87,7 +88,7 @@ class AnyOrderFrozenSet(PickingSet, frozenset[Any]):
 
 def is_python_set(value: Any) -> bool:
     """Return True for a set that iterates in the order of its hashes."""
-    return isinstance(value, set | frozenset) and not isinstance(value, PickingSet)
+    return issubclass(type(value), SET_CLASSES) and not isinstance(value, PickingSet)
 
 
 @functools.cache

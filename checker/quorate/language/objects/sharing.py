@@ -11,8 +11,9 @@ from typing import Any
 from quorate.language.code_analysis.containers import is_plain_mapping
 from quorate.language.objects.builders import Entries
 from quorate.language.objects.cells import Cell
+from quorate.language.objects.constant_sets import ATOM_CLASSES
 from quorate.language.objects.containers import PlainBag, PlainFrozenSet
-from quorate.language.objects.lazy_objects import LazyDict
+from quorate.language.objects.lazy_objects import UNBUILT, LazyDict
 from quorate.language.types import ModelFault
 from quorate.language.types.python_classes import cached_by_class, field_names, fields_of, is_data_object
 from quorate.language.types.record_objects import RecordObject
@@ -20,10 +21,7 @@ from quorate.language.types.record_objects import RecordObject
 
 def walk_objects(variables: Mapping[str, Any]) -> Iterator[tuple[Cell, Any]]:
     """Yield each object in some variables with its cell, outermost first. Enter an object only once."""
-    return _walk([((name,), item) for name, item in variables.items()])
-
-
-def _walk(pending: list[tuple[Cell, Any]]) -> Iterator[tuple[Cell, Any]]:
+    pending: list[tuple[Cell, Any]] = [((name,), item) for name, item in variables.items()]
     entered: set[int] = set()
     for cell, item in pending:  # the list grows
         if (parts_of := _parts_function(item)) is not None:
@@ -42,14 +40,19 @@ class ObjectHistory:
 
     def note(self, cell: Cell, built: Any) -> None:
         """Record an object that has just been built from the state, and the objects in it."""
-        for place, item in _walk([(cell, built)]):
-            # An empty tuple is the same object everywhere.
-            if type(item) is not tuple or item:
-                handle = _handle(item)
-                contents = _contents(handle)
-                self._objects[id(handle)] = place, handle, contents
-                if type(handle) is LazyDict:
-                    handle.on_build = functools.partial(self._note_part, place, contents, handle is not item)
+        parts_of = _parts_function(built)
+        # An empty tuple is the same object everywhere.
+        if parts_of is None or (type(built) is tuple and not built):
+            return
+        handle = _handle(built)
+        is_lazy = type(handle) is LazyDict
+        contents = [UNBUILT] * len(handle) if is_lazy else _contents(handle)
+        self._objects[id(handle)] = cell, handle, contents
+        if is_lazy:
+            handle.on_build = functools.partial(self._note_part, cell, contents, handle is not built)
+            return
+        for step, part in parts_of(built):
+            self.note((*cell, step), part)
 
     def _note_part(self, cell: Cell, contents: list[Any], is_field: bool, key: Any, position: int, part: Any) -> None:
         """Record a part that a lazy object has just built, as if it had been there from the start."""
@@ -87,7 +90,7 @@ ACTIVE_HISTORY: ContextVar[ObjectHistory | None] = ContextVar("ACTIVE_HISTORY", 
 
 def before_write(item: Any) -> Any:
     """Return an object that may be written next. That write may undo a change, which the end of the step would miss."""
-    if (history := ACTIVE_HISTORY.get()) is not None:
+    if (history := ACTIVE_HISTORY.get()) is not None and _parts_function(item):
         history.compare(id(_handle(item)))
     return item
 
@@ -107,7 +110,9 @@ def _contents(handle: Any) -> Any:
     parts_of = _parts_function(handle)
     if parts_of is _no_parts:
         return list.copy(handle) if isinstance(handle, PlainBag) else set(handle)
-    return handle.value() if type(handle) is Entries else [_identity(part) for _, part in parts_of(handle)]
+    if type(handle) is Entries:
+        return handle.value()
+    return [part if type(part) in ATOM_CLASSES or part is UNBUILT else _identity(part) for _, part in parts_of(handle)]
 
 
 def _identity(part: Any) -> Any:

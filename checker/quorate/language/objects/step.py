@@ -17,7 +17,7 @@ from quorate.language.objects.builders import Builder, Entries, MapBuilder, buil
 from quorate.language.objects.cells import immutable_depth
 from quorate.language.objects.declared_types import object_type
 from quorate.language.objects.sharing import ObjectHistory
-from quorate.language.types import UNSET, ModelFault, NetworkType, Type
+from quorate.language.types import UNSET, ModelFault, NetworkType, Type, VersionType
 from quorate.language.types.networks import ComparableNetwork
 
 
@@ -40,6 +40,7 @@ class ObjectStep:
         self._view = view
         self._base = view._interpreter
         self._builders = self._base.builders
+        self._types = self._base.object_types
         self._is_lazy = is_lazy
         self._originals: dict[str, Any] = {}
         self._lazy_maps: dict[str, Entries] = {}
@@ -57,11 +58,17 @@ class ObjectStep:
         name = declared.name or ""
         builder = self._builders.get(name)
         if builder is None:
+            if name in self._types:
+                return self._types[name]
             kind = self._base.meta.variables.get(name)
             if isinstance(kind, NetworkType):
                 return _PlainNetwork(kind, lambda: self._base.read(view, declared))
             value = self._base.read(view, declared)
-            return object_type(value) if kind is None and isinstance(value, Type) else value
+            if kind is not None or not isinstance(value, Type):
+                return value
+            visible = object_type(value)
+            # Whether a version type can allocate depends on the view.
+            return visible if isinstance(value, VersionType) else self._types.setdefault(name, visible)
         if name not in self.objects:
             self.objects[name] = self._build(name, builder)
         elif builder.has_collections and not view._frozen:

@@ -65,6 +65,8 @@ class Interpreter:
         self.model = model
         self.meta = model._meta
         self.variables = self.meta.variables
+        self.object_types: dict[str, Any] = {}
+        """The named types that steps on plain objects have read, as they see them."""
 
     # -- views: copies of the model that are bound to a state, as `self` in an action or `m` in a property
 

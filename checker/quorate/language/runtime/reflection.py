@@ -27,10 +27,10 @@ REFLECTIVE_BUILTINS = (getattr, hasattr, setattr)
 
 def is_reflective(function: Any) -> bool:
     is_builtin = any(function is builtin for builtin in REFLECTIVE_BUILTINS)
-    return is_builtin or isinstance(function, operator.attrgetter | operator.methodcaller) or _is_raw_lookup(function)
+    return is_builtin or isinstance(function, operator.attrgetter | operator.methodcaller) or is_raw_lookup(function)
 
 
-def _is_raw_lookup(function: Any) -> bool:
+def is_raw_lookup(function: Any) -> bool:
     return getattr(function, "__name__", None) == "__getattribute__"
 
 
@@ -38,7 +38,7 @@ def call_reflective(function: Callable[..., Any], owner: Any, /, *arguments: Any
     """Call a reflective function. Raise ModelFault if it names a method, a property or a constant of the user's."""
     if isinstance(function, operator.methodcaller):
         raise ModelFault("type", "Quorate cannot follow methodcaller: write a lambda that calls the method")
-    if _is_raw_lookup(function):
+    if is_raw_lookup(function):
         raise ModelFault("type", "Quorate cannot follow __getattribute__: write the attribute in the code")
     paths = function.__reduce__()[1] if isinstance(function, operator.attrgetter) else arguments[:1]
     for path in paths:

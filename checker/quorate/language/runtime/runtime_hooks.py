@@ -28,9 +28,9 @@ from typing import Any, NewType
 from quorate.host.step_polling import tick
 from quorate.language.objects import containers
 from quorate.language.objects.builders import Entries
+from quorate.language.objects.constant_sets import ATOM_CLASSES, with_picking_sets
 from quorate.language.objects.constant_sets import constant as constant
 from quorate.language.objects.constant_sets import created as created
-from quorate.language.objects.constant_sets import with_picking_sets
 from quorate.language.objects.declared_types import object_type
 from quorate.language.objects.lazy_objects import KEY_METHODS, build_parts
 from quorate.language.objects.python_sets import AnyOrderSet, PickingSet, as_picking, picking_class
@@ -39,7 +39,7 @@ from quorate.language.objects.sharing import before_write as before_write
 from quorate.language.placeholders import values
 from quorate.language.python_types import enum_classes
 from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
-from quorate.language.runtime.reflection import call_reflective, is_reflective, reject_attribute_fields
+from quorate.language.runtime.reflection import call_reflective, is_raw_lookup, is_reflective, reject_attribute_fields
 from quorate.language.runtime.set_order import (
     UnorderedMessages,
     ascending,
@@ -54,7 +54,14 @@ from quorate.language.runtime.set_order import quantify as quantify
 from quorate.language.type_forms.aliases import running_model, running_state
 from quorate.language.types import Compound, ModelFault, NodeValue, RecordValue, SeqValue, SetValue
 from quorate.language.types.networks import ComparableNetwork
-from quorate.language.types.python_classes import CACHED_CLASSES, CmpKey, cached_by_class, is_data_class, is_data_object, is_mutable_class
+from quorate.language.types.python_classes import (
+    CACHED_CLASSES,
+    CmpKey,
+    cached_by_class,
+    is_data_class,
+    is_data_object,
+    is_mutable_class,
+)
 from quorate.language.types.record_objects import RecordObject
 from quorate.language.types.records import RecordProxyMeta, as_pattern_class
 from quorate.language.types.unordered import Comprehension, members
@@ -129,6 +136,7 @@ LOOPING_FUNCTIONS = (
     *(Counter, defaultdict, deque, functools.reduce, math.fsum, math.prod, operator.call, operator.indexOf),
 )
 """The functions that may loop for long, or call an argument. So may those of the following modules and names."""
+_LOOPING_IDS = frozenset(map(id, LOOPING_FUNCTIONS))
 LOOPING_MODULES = ("itertools", "heapq", "_heapq", "_bisect", "statistics")
 LOOPING_METHODS = ("extend", "extendleft", "from_iterable", "fromkeys", "join", "sort", "update")
 
@@ -138,13 +146,16 @@ def callee(function: Any) -> Any:
     their order, and that it sees each value of the state as the Python object that it stands for."""
     function = constant(tick(function))
     kind = type(function)
+    # The frequent kinds of function skip the tests that cannot apply to them.
     if kind is FunctionType or kind is MethodType:
         owner = before_write(function.__self__) if kind is MethodType else None
-        is_ordinary = function.__module__ not in LOOPING_MODULES and function.__name__ != "__getattribute__"
-        if is_ordinary and not _has_hooked_methods(owner):
+        is_looping = getattr(function, "__module__", None) in LOOPING_MODULES
+        if not is_looping and not _has_hooked_methods(owner) and not is_raw_lookup(function):
             return function
     if kind is type or (kind is BuiltinFunctionType and type(function.__self__) is ModuleType):
         return _cached_substitute(function)
+    if (kind is MethodType or kind is BuiltinFunctionType) and not is_raw_lookup(function):
+        return _method_or_function(function)
     return function if issubclass(kind, RecordProxyMeta) else _substitute(function)
 
 
@@ -197,7 +208,10 @@ _cached_substitute = functools.lru_cache(CACHED_CLASSES)(_substitute)
 def _method_or_function(function: Any) -> Any:
     owner = before_write(getattr(function, "__self__", None))
     name = getattr(function, "__name__", None)
-    is_native = isinstance(function, BuiltinFunctionType | MethodWrapperType)
+    is_native = isinstance(function, (BuiltinFunctionType, MethodWrapperType))
+    if is_native and name not in KEY_METHODS:
+        # This may be `dict.get(entries, key)`, which bypasses the subclass.
+        build_parts(owner)
     if isinstance(owner, set) and name == "pop":
         return functools.partial(pop, owner)
     if isinstance(owner, PickingSet) and is_native and name in ("__iter__", "__repr__"):
@@ -212,7 +226,7 @@ def _method_or_function(function: Any) -> Any:
     if isinstance(owner, ComparableNetwork) and name == "of" and is_unordered(owner):
         return lambda kind: UnorderedMessages(without_picks(function, kind))
     if (
-        any(function is looping for looping in LOOPING_FUNCTIONS)
+        id(function) in _LOOPING_IDS
         or getattr(function, "__module__", None) in LOOPING_MODULES
         or (is_native and name in LOOPING_METHODS)
     ):
@@ -246,6 +260,8 @@ def _call_looping(function: Callable[..., Any], /, *arguments: Any, **keywords: 
 
 def operate(name: str, left: Any, right: Any) -> Any:
     """Evaluate an operator that sets have."""
+    if type(left) is type(right) is int:
+        return getattr(operator, name)(left, right)
     if isinstance(right if isinstance(left, PickingSet) else left, MappingView) and isinstance(right, Set):
         # The view would iterate over the set, although the result does not depend on its order.
         return created(without_picks(getattr(operator, name), left, right))
@@ -264,7 +280,8 @@ def augment(target: Any, operand: Any, name: str) -> Any:
 def in_place_operand(target: Any, operand: Any) -> Any:
     """Return the right side of an augmented assignment, in a form that changes a list or a set in place, as the
     corresponding Python collection would."""
-    before_write(target)
+    if type(before_write(target)) is int:
+        return operand
     if type(target) is list and isinstance(operand, containers.PlainList):
         # Python would prefer the operand's `__radd__`, which returns a new list.
         return list(operand)
@@ -280,7 +297,7 @@ def before_change(operand: Any) -> Any:
     """Return the operand of an operation that may change a set, and with that its order."""
     if (run := ACTIVE_RUN.get()) is not None:
         run.forget_changed_sets()
-    if isinstance(operand, Set) and (history := ACTIVE_HISTORY.get()) is not None:
+    if type(operand) is not tuple and isinstance(operand, Set) and (history := ACTIVE_HISTORY.get()) is not None:
         # The left side of `-=` or `|=` is not known here.
         history.changed_cells()
     return operand
@@ -339,13 +356,15 @@ def _collection_class_fault() -> ModelFault:
 
 
 def _test_elements(quantifier: Callable[[Any], bool], items: Any, /) -> bool:
-    if isinstance(items, Mapping | ItemsView):
+    if type(items) is not GeneratorType and isinstance(items, Mapping | ItemsView):
         raise ModelFault("type", f"{quantifier.__name__} over a map tests its keys: write .values()")
     return quantifier(map(claim, _polled(ascending(items))))
 
 
 def condition(value: Any) -> Any:
     """Return a value that is tested for truth. Raise ModelFault for one that is true regardless of the state."""
+    if type(value) in ATOM_CLASSES:
+        return value
     if isinstance(value, FunctionType | MethodType):
         raise ModelFault("type", f"{value.__name__} is a function, so it is always true: call it")
     if isinstance(value, Iterator):
@@ -357,6 +376,8 @@ def condition(value: Any) -> Any:
 
 def claim(value: Any) -> Any:
     """Like `condition`, for a value that must be true. Only a branch or a loop may test a message or a work list."""
+    if type(value) is bool:
+        return value
     if type(value) is str and value:
         raise ModelFault("type", f"the string {value!r} is always true: use a boolean")
     if type(value) in (list, set, AnyOrderSet) and set(map(type, members(value))) == {bool}:
@@ -366,6 +387,8 @@ def claim(value: Any) -> Any:
 
 def equal(left: Any, right: Any) -> Any:
     """Evaluate `left == right`. Raise ModelFault if the values are of kinds that are never equal."""
+    if type(left) is type(right) is not tuple and (type(left) is not NodeValue or left._type is right._type):
+        return left == right
     if _are_unrelated(left, right):
         has_iterator = isinstance(left, Iterator) or isinstance(right, Iterator)
         advice = "pass the iterator to set or list first" if has_iterator else "they are never equal"
@@ -387,8 +410,13 @@ def _is_misspelled(text: str, kind: Any) -> bool:
         return False
     # Until the step ends, a field keeps the member of another Literal that was assigned to it.
     model = running_model()
-    others = [] if model is None else [set(other) for other in enum_classes(type(model))]  # type: ignore[call-overload]
+    others = [] if model is None else _enum_members(type(model))
     return not any(text in members and not members.isdisjoint(kind) for members in others)
+
+
+@functools.lru_cache(maxsize=64)
+def _enum_members(model: Any) -> list[set[Any]]:
+    return [set(kind) for kind in enum_classes(model)]  # type: ignore[call-overload]
 
 
 def subject(value: Any, *patterns: Any) -> Any:
@@ -409,7 +437,7 @@ def contained(item: Any, container: Any) -> bool:
             equal(item, text)
     if operator.contains(container if type(container) is range else _polled(container), item):
         return True
-    is_collection = isinstance(container, Set | Mapping | list | tuple | SeqValue)
+    is_collection = isinstance(container, (set, list, tuple, Set, Mapping, SeqValue))
     if is_collection and len(container) and all(_are_unrelated(item, element) for element in members(container)):
         elements = kind_of(next(iter(ascending(container))))
         raise ModelFault("type", f"{kind_of(item)} is never in a collection whose elements are each {elements}")
@@ -418,6 +446,8 @@ def contained(item: Any, container: Any) -> bool:
 
 def identical(left: Any, right: Any) -> bool:
     """Evaluate `left is right`. Two values that were read from the state are never the same Python object."""
+    if right is None:
+        return left is None
     if not isinstance(left, Compound | NodeValue) or not isinstance(right, Compound | NodeValue):
         if isinstance(left, enum.Enum) or isinstance(right, enum.Enum):
             equal(left, right)

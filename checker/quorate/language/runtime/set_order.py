@@ -34,7 +34,7 @@ class UnorderedMessages(Iterator[Any], Unordered):
 
 def is_unordered(value: Any) -> bool:
     # Code that compiles has Python's own sets, and may share instrumented helpers with code that picks.
-    return not value._has_order if isinstance(value, Unordered) else isinstance(value, set | frozenset)
+    return not value._has_order if isinstance(value, Unordered) else isinstance(value, (set, frozenset))
 
 
 def ascending(source: Any) -> Any:

@@ -128,6 +128,8 @@ class LazyItems:
     `Type.check` returns a value without them."""
 
     __slots__ = ()
+    changes: Mapping[int, Any]
+    """The items that the step has written, by position."""
 
     def __iter__(self) -> Iterator[Any]:
         raise NotImplementedError

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 import functools
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from quorate.language.params import Expression
@@ -209,8 +209,13 @@ class NodeType(Type):
     def rank(self, value: Any) -> int:
         return int(value.index)
 
+    @functools.cached_property
+    def memoized(self) -> Callable[[int], NodeValue]:
+        """The constructor of the nodes. A dict or a set finds an identical key without a call of `__eq__`."""
+        return functools.cache(functools.partial(NodeValue, self))
+
     def unrank(self, rank: int) -> NodeValue:
-        return NodeValue(self, rank)
+        return self.memoized(rank)
 
     def check(self, value: Any) -> NodeValue:
         if not isinstance(value, NodeValue) or (value._type is not self and value._type != self):

@@ -9,12 +9,17 @@ from types import FunctionType, MethodType
 from typing import Any
 
 from quorate.language.types import NodeValue, RecordValue, SeqValue, Type
-from quorate.language.types.python_classes import is_data_object
+from quorate.language.types.python_classes import cached_by_class, is_data_object
 from quorate.language.types.record_objects import RecordObject
 
 
 def kind_of(value: Any) -> str | None:
     """Describe the group of values that this one may equal. Return None for None, and for an unknown object."""
+    return f"a node of {value._type.describe()}" if type(value) is NodeValue else _kind_of_class(value)
+
+
+@cached_by_class
+def _kind_of_class(value: Any) -> str | None:
     match value:
         case Real():
             return "a number"
@@ -22,8 +27,6 @@ def kind_of(value: Any) -> str | None:
             return "a string"
         case enum.Enum():
             return f"a member of {type(value).__name__}"
-        case NodeValue():
-            return f"a node of {value._type.describe()}"
         case Set():
             return "a set"
         case Mapping():

@@ -74,7 +74,7 @@ class PackedReader:
         return (MapValue if isinstance(cell.kind, MapType) else RecordValue)(cell.kind, CellItems(self, cell, {}))
 
     def written_parts(self, cell: PackedCell, value: Any) -> Iterator[tuple[int, int]]:
-        """Yield the mask and the new bits of each part that a checked value replaces, unless it is known to be equal."""
+        """Yield the mask and the new bits of each part that a checked value writes, unless it was read and is equal."""
         if cell.is_split and type(value._items) is CellItems:
             parts = value._items.changes.items()
         elif cell.is_split and cell.mask & self.read_mask:
