@@ -77,7 +77,7 @@ def created(value: Any) -> Any:
         return value
     is_new_set = is_python_set(value) and id(value) not in _COPIES and ACTIVE_RUN.get() is not None
     if is_new_set and type(value) in SET_CLASSES:
-        return picking_class(type(value))(value)
+        return picking_class(value.__class__)(value)
     return as_picking(value) if is_new_set else constant(value)
 
 

@@ -125,7 +125,7 @@ def _statements(model: Any, body: Body) -> list[tuple[Span, set[str | None]]]:
 def _write_span(model: Any, action: Action, cells: Sequence[Cell | None]) -> Span:
     """Return the only statement of an action that writes the variables of some cells, or else the action's name."""
     variables = {cell[0] for cell in cells if cell is not None}
-    spans = [span for span, written in _statements(type(model), action.body) if not variables.isdisjoint(written)]
+    spans = [span for span, written in _statements(model.__class__, action.body) if not variables.isdisjoint(written)]
     if len(spans) == 1:
         return spans[0]
     code = action.body.__code__

@@ -7,7 +7,6 @@ user's classes remain unchanged: a lazy record is an instance of a subclass, who
 from __future__ import annotations
 
 import copyreg
-import dataclasses
 import functools
 import inspect
 from collections.abc import Callable, Iterator, Mapping
@@ -15,6 +14,7 @@ from typing import Any, NoReturn
 
 from quorate.language.objects.containers import PlainDict
 from quorate.language.types import ModelFault
+from quorate.language.types.python_classes import is_data_class, is_mutable_class
 
 
 class _Unbuilt:
@@ -110,11 +110,11 @@ def lazy_record_class(cls: Any, fields: Mapping[str, Any]) -> type | None:
     defaults = (inspect.getattr_static(cls, name, None) for name in fields)
     if type(cls) is not type or any(hasattr(type(default), "__get__") for default in defaults):
         return None
-    members = {name: _field(cls, name) for name in fields}
+    members: dict[str, Any] = {name: _field(cls, name) for name in fields}
     members["__module__"] = cls.__module__
     members["__class__"] = property(lambda _: cls)
     members["__reduce_ex__"] = lambda self, _: (copyreg.__newobj__, (cls,), dict(vars(self)))  # type: ignore[attr-defined]
-    if dataclasses.is_dataclass(cls) and cls.__dataclass_params__.frozen:  # type: ignore[union-attr]
+    if is_data_class(cls) and not is_mutable_class(cls):
         # The inherited method would allow a subclass any attribute that is no field.
         members["__setattr__"] = lambda _, name, value: setattr(object.__new__(cls), name, value)
     return type(cls.__name__, (cls,), members)

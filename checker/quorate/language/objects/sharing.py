@@ -125,7 +125,7 @@ def shared_cells(placed: Iterable[tuple[Cell, Any]], constants: Collection[Any])
     first_cells: dict[int, Cell | None] = dict.fromkeys(map(id, constants))
     for cell, item in placed:
         if is_data_object(item):
-            for name in sorted(getattr(item, "__dict__", {}).keys() - field_names(type(item))):
+            for name in sorted(getattr(item, "__dict__", {}).keys() - field_names(item.__class__)):
                 raise ModelFault("range", f"{type(item).__name__} has no field {name!r}")
         first = first_cells.setdefault(id(item), cell)
         if first is cell:

@@ -410,7 +410,7 @@ def _is_misspelled(text: str, kind: Any) -> bool:
         return False
     # Until the step ends, a field keeps the member of another Literal that was assigned to it.
     model = running_model()
-    others = [] if model is None else _enum_members(type(model))
+    others = [] if model is None else _enum_members(model.__class__)
     return not any(text in members and not members.isdisjoint(kind) for members in others)
 
 

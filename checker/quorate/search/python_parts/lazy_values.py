@@ -6,7 +6,7 @@ A cell is a variable, an entry or a field of another cell, or the messages of on
 from __future__ import annotations
 
 import functools
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from quorate.codegen.packing.codec import decode, encode
@@ -76,7 +76,7 @@ class PackedReader:
     def written_parts(self, cell: PackedCell, value: Any) -> Iterator[tuple[int, int]]:
         """Yield the mask and the new bits of each part that a checked value writes, unless it was read and is equal."""
         if cell.is_split and type(value._items) is CellItems:
-            parts = value._items.changes.items()
+            parts: Iterable[tuple[int, Any]] = value._items.changes.items()
         elif cell.is_split and cell.mask & self.read_mask:
             parts = enumerate(value._items)
         else:
