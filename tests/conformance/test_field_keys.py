@@ -5,7 +5,6 @@ The oracle is the plain interpreter, which builds complete objects for each step
 
 import copy
 import dataclasses
-import itertools
 import operator
 import pickle
 import sys
@@ -16,12 +15,11 @@ from typing import Annotated
 
 import pytest
 
-from quorate import Bool, Int, Map, Model, Node, Record, Seq, Var, action, after_step, check, invariant, require
+from quorate import Bool, Int, Map, Model, Node, Record, Var, action, after_step, check, invariant, require
 from quorate.codegen.packing.buffers import join_words
 from quorate.codegen.packing.codec import StateCodec
 from quorate.codegen.packing.layout import state_layout
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import LoadError
 from quorate.language.actions import Action
 from quorate.language.types import ModelFault
 from quorate.search.python_parts.lazy_state import LazyInterpreter
@@ -384,38 +382,23 @@ def test_a_search_reaches_every_combination_of_fields():
     assert (interpreted.states, interpreted.levels) == (compiled.states, compiled.levels)
 
 
-@dataclass
-class Owner:
-    cell: Inner = field(default_factory=Inner)
-    log: Annotated[list[int], Seq(Int(0, 1), 1)] = field(default_factory=list)
+def share_part(self):
+    self.peers[0].inner = self.peers[1].inner
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("part", "start"), list(itertools.product(["cell", "log"], [0, 1])))
-def test_a_change_in_place_of_a_shared_part_is_refused(part, start):
-    """The write to `x` changes nothing in the first state, so it must not be remembered for all values."""
+def undo(self):
+    row = self.peers[0].row
+    row[0] = 1 - row[0]
+    row[0] = 1 - row[0]
 
-    class Shared(Model):
-        owners = Map(Key, Owner, init=Owner(Inner(x=start)))
 
-        @action
-        def write(self):
-            if part == "cell":
-                self.owners[0].cell.x = 0
-            else:
-                self.owners[0].log[:] = [start]
-
-        @action
-        def share(self):
-            if part == "cell":
-                self.owners[0].cell = self.owners[1].cell = Inner(x=1)
-            else:
-                self.owners[0].log = self.owners[1].log
-
-        @invariant
-        def anything(self):
-            return self.owners[0].cell.y == 0
-
-    with pytest.raises(LoadError) as refusal:
-        check(ModelBuild(Shared, interpreted=["write", "share"]))
-    assert [error.code for error in refusal.value.diagnostics] == ["Q510"]
+@pytest.mark.parametrize("body", [flip_fields, blind_write, swap, move_parts, share_part, undo])
+def test_a_lazy_run_finds_the_same_sharing_and_changes_in_place(body):
+    """These findings decide Q510. A search may see them in no other run."""
+    lazy, plain = Runs(body), Runs(body)
+    packed = lazy.mask("peers.0.a", "grid.1")
+    lazy.lazily(packed)
+    plain.plainly(packed)
+    found, expected = (runs.model._object_findings.observed[body.__name__] for runs in (lazy, plain))
+    assert any(expected)
+    assert list(map(set, found)) == list(map(set, expected))
