@@ -21,7 +21,7 @@ from quorate.codegen.packing.layout import cell_layout, field_offset, occupied_b
 from quorate.compiler.stubs import InterpretedAction
 from quorate.data.reasons.symmetry import SymmetryBreak
 from quorate.language.types import MapType, NodeType, RecordType, Type
-from quorate.search.python_parts.lazy_state import CACHED_VALUES
+from quorate.search.python_parts.lazy_values import CACHED_VALUES
 from quorate.search.python_parts.runs import Outcome, Run, Runs
 from quorate.search.python_parts.unread_network import in_canonical_order
 from quorate.search.symmetry.canonical import Canonicalizer

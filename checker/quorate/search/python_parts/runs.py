@@ -29,7 +29,8 @@ from quorate.language.state import State, Transition
 from quorate.language.types import NetworkType
 from quorate.language.types.networks import SparseSetType
 from quorate.language.types.versions import has_versions
-from quorate.search.python_parts.lazy_state import CACHED_VALUES, LazyInterpreter
+from quorate.search.python_parts.lazy_state import LazyInterpreter
+from quorate.search.python_parts.lazy_values import CACHED_VALUES
 from quorate.search.python_parts.unread_network import NeedsWholeState, NetworkUpdate, in_canonical_order
 
 MAX_RUNS = 1 << 18
