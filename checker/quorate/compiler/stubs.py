@@ -80,7 +80,8 @@ def lookup(table: int, reads: Sequence[ir.Expr], site: int) -> ir.Expr:
 def message_count(network: ir.Expr) -> ir.Expr:
     """Return the number of messages in the contents of a network, or in one of its queues."""
     kind: Any = network.type
-    most = kind.key_type.cardinality * kind.value_type.max_len if isinstance(kind, MapType) else kind.max_elements
+    is_fifo = isinstance(network.type, MapType)
+    most = kind.key_type.cardinality * kind.value_type.max_len if is_fifo else kind.max_elements
     return ir.Operate(IntType(0, most), "len", (network,))
 
 

@@ -37,7 +37,7 @@ class Footprints:
             for rank in _ranks_in(kind)
         ]
         self._cells_in = functools.cache(lambda mask: [(cell, rank) for bits, cell, rank in self._masks if bits & mask])
-        self._noted: set[tuple[int, int, int, int]] = set()
+        self._noted: set[tuple[int, ...]] = set()
         for table, key, run in runs.remembered:
             self.note(table, key, run)
 

@@ -56,8 +56,10 @@ class CoverPlan:
         footprints: Mapping[int, list[CellAccess]] = MappingProxyType({}),
     ) -> None:
         def accesses_of(part: ir.ActionIR | ir.PropertyIR) -> list[CellAccess]:
-            is_stub = isinstance(part, InterpretedAction | InterpretedCondition)
-            return find_accesses(system, part) + (footprints.get(part.table, []) if is_stub else [])
+            learned = (
+                footprints.get(part.table, []) if isinstance(part, InterpretedAction | InterpretedCondition) else []
+            )
+            return find_accesses(system, part) + learned
 
         self.system = system
         self.span_of = span_of

@@ -10,7 +10,7 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from quorate.codegen.kernel_abi import Ending
 from quorate.codegen.packing.buffers import join_words, split_words
@@ -91,11 +91,11 @@ class Runs:
         self.has_picked = False
         self.seconds = 0.0
         """The CPU time of all misses."""
-        self._runners = [
+        self._runners: list[StepRunner | _ConditionRunner] = [
             StepRunner(self, part) if isinstance(part, InterpretedAction) else _ConditionRunner(self, part)
             for part in self.parts
         ]
-        self._trees: dict[int | None, Any] = {}
+        self._trees: dict[int, Any] = {}
         """An inner node is the list `[mask, children by their bits]`. The root of a table is under its number."""
         self.remembered: list[tuple[int, int, Run]] = []
 
@@ -117,11 +117,11 @@ class Runs:
         return RUN_BYTES * len(self.remembered)
 
     def run(self, table: int, key: int) -> Run:
-        node = self._trees.get(table)
+        node: Any = self._trees.get(table)
         while type(node) is list:
             node = node[1].get(key & node[0])
         if node is not None:
-            return node  # type: ignore[no-any-return]
+            return cast("Run", node)
         self.count += 1
         runner = self._runners[table]
         reads: dict[int, None] = {}

@@ -21,8 +21,9 @@ from quorate.compiler import ir
 from quorate.compiler.stubs import InterpretedAction
 from quorate.data.errors import LoadError
 from quorate.language.runtime.picks import FEWER_PICKS
-from quorate.search.python_parts.runs import NetworkUpdate, Outcome, Run, Runs, impurity_error
+from quorate.search.python_parts.runs import Outcome, Run, Runs, impurity_error
 from quorate.search.python_parts.tries import LEVEL_WORDS, Node, Tries
+from quorate.search.python_parts.unread_network import NetworkUpdate
 
 MAX_TABLE_BYTES = 1 << 28
 """The size at which the tables are emptied."""
@@ -127,7 +128,7 @@ class Tables:
         """Return the result for a key, and remember it for all keys that agree on what its run has read."""
         run = self.source(table, key)
         if not isinstance(run.result, tuple):
-            result = {None: StubResult.FAILED, False: StubResult.FALSE, True: StubResult.TRUE}[run.result]
+            result: int = {None: StubResult.FAILED, False: StubResult.FALSE, True: StubResult.TRUE}[run.result]
         elif run.is_reusable:
             result = self._stored_outcomes(table, run.result)
         else:
@@ -137,7 +138,7 @@ class Tables:
             return ctypes.addressof(self._last_outcomes)
         if run.is_reusable and result != StubResult.FAILED:
             path = [word for mask in run.reads for word in _path_words(mask, key)]
-            array = ctypes.cast((WORD * len(path))(*path), ctypes.POINTER(WORD))
+            array: Any = ctypes.cast((WORD * len(path))(*path), ctypes.POINTER(WORD))
             if not self._tries.insert(table, array, len(path) // LEVEL_WORDS, result):
                 raise impurity_error(self.runs.name_of(table))
         return result
