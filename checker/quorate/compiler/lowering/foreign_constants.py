@@ -50,7 +50,7 @@ def _is_passed_on(ctx: LoweringContext, name: str) -> bool:
     # A table, or the default of a field, may pass it on too.
     for path in {function.__code__.co_filename for function in functions}:
         source = parse_file(path)
-        lines = (line for owner in (source.tree, *source.classes.values()) for line in owner.body)
+        lines = [*source.tree.body, *(line for cls in source.classes.values() for line in cls.body)]
         trees += [line.value for line in lines if isinstance(line, ast.Assign | ast.AnnAssign) and line.value]
     nodes = [node for tree in trees for node in ast.walk(tree)]
     sides = [side for node in nodes if isinstance(node, ast.Compare) for side in (node.left, *node.comparators)]
