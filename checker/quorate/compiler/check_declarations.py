@@ -8,7 +8,6 @@ from types import FunctionType
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.check_temporal_formulas import boolean_operator_errors
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.ir_walk import write_set
 from quorate.compiler.redeclared_types import resized_type_errors, stale_receiver_errors
@@ -19,6 +18,7 @@ from quorate.language.code_analysis.call_graph import definition_tree
 from quorate.language.construction.initial_value_hints import suggest_init
 from quorate.language.hints.declaration_hints import MISSING_KEYS_HINT
 from quorate.language.history.effects import reads_history
+from quorate.language.inspection.boolean_operators import boolean_operator_errors
 from quorate.language.model import Model, user_classes
 from quorate.language.properties.base import Property
 from quorate.language.source.locations import (

@@ -10,6 +10,7 @@ from typing import Any
 
 from quorate.data.errors import Diagnostic, LoadError, Span
 from quorate.language.construction.lemma_uses import inherited_properties
+from quorate.language.inspection.boolean_operators import boolean_operator_errors
 from quorate.language.model import Model
 from quorate.language.properties.usage import UNUSED, mark_used
 from quorate.language.source.locations import redefined_methods
@@ -29,7 +30,9 @@ def reject_unused_properties(module: ModuleType) -> None:
     # The compiler has a better message for these (Q608).
     replaced = {name for model in models if unused for name, _ in redefined_methods(model)}
     lost = [(prop, call) for prop, call in unused if prop.name not in replaced and not _is_kept(prop, deferred)]
-    if lost:
+    own_models = [model for model in models if model.__module__ == module.__name__]
+    # Python's `and` or `not` in a formula also drops a property, and the compiler refuses that with a rewrite (Q021).
+    if lost and not (own_models and all(any(boolean_operator_errors(model)) for model in own_models)):
         errors = tuple(_error(prop, *call) for prop, call in lost)
         raise LoadError(f"{module.__file__} does not load", diagnostics=errors)
 

@@ -26,8 +26,9 @@ class CodeComparison:
         self.old = old.code or StepCode()
         self.new = new.code or StepCode()
         self.renamed_variables = pair_renamings(old.variables, new.variables)
-        digests = interpreted_digests(new)
-        self._doubtful = {name for name, digest in interpreted_digests(old).items() if digests.get(name) != digest}
+        # The parts share one digest, which a renamed part therefore keeps.
+        digests = interpreted_digests(new).values()
+        self._doubtful = {name for name, digest in interpreted_digests(old).items() if digest not in digests}
         """The actions and properties that run in CPython, if a constant may have changed. They count as edited."""
         self.renamed_actions: dict[str, str] = {}
         self.unchanged: set[str] = set()
