@@ -32,7 +32,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit
 from quorate.data.verdict import Inconclusive
 from quorate.language.loading.finder import find_model
-from quorate.search.python_parts import runs, tables
+from quorate.search.python_parts import orbits, runs, tables
 
 pytestmark = pytest.mark.slow
 MAX_STATES = 6_000
@@ -199,6 +199,45 @@ def test_only_an_asymmetric_type_loses_its_reduction(cls, reduced_types):
     reduced = exact(in_cpython(cls), symmetry=True)
     assert summary(reduced) == summary(exact(in_cpython(cls), symmetry=False))
     assert len(reduced.symmetry.nodes) == reduced_types
+
+
+class Pings(Levels):
+    Ping = Message(dst=Levels.N)
+    Note = Message(dst=Levels.N)
+    network = Network(Ping)
+    notes = Network(Note)
+
+    @action
+    def to_both_networks(self):
+        for n in self.N:
+            self.network.send(self.Ping(dst=n))
+            self.notes.send(self.Note(dst=n))
+
+    @action
+    def send_or_discard(self):
+        for n in self.N:
+            (self.network.send if self.level[n] else self.network.discard)(self.Ping(dst=n))
+
+    @action(n=Levels.N)
+    def send_and_maybe_read(self, n):
+        self.network.send(self.Ping(dst=n))
+        self.is_seen = any(self.level[other] or self.Ping(dst=other) in self.network for other in self.N)
+
+
+@pytest.mark.never_sampled
+def test_the_order_of_updates_that_commute_is_no_asymmetry():
+    reduced = exact(in_cpython(Pings), symmetry=True)
+    assert summary(reduced) == summary(exact(Pings, symmetry=False))
+    assert reduced.symmetry.nodes
+
+
+@pytest.mark.parametrize("limits", [{"MAX_IMAGES": 3}, {"FREE_IMAGES": 0, "IMAGES_PER_RUN": 0}])
+def test_a_costly_check_gives_up_the_reduction(limits, monkeypatch):
+    for name, value in limits.items():
+        monkeypatch.setattr(orbits, name, value)
+    reduced = exact(StopsAtFirst, symmetry=True)
+    assert summary(reduced) == summary(exact(StopsAtFirst, symmetry=False))
+    assert [asymmetry.how for asymmetry in reduced.symmetry.breaks] == ["costly"]
 
 
 # -- covering

@@ -64,15 +64,28 @@ def lock(tmp_path, monkeypatch):
     Path("lock.py").write_text(LOCK)
 
 
+@pytest.fixture
+def _any_time_is_long(monkeypatch):
+    monkeypatch.setattr("quorate.data.results.MIN_NOTED_SECONDS", 1e-9)
+    monkeypatch.setattr("quorate.data.results.MIN_NOTED_SHARE", 0)
+
+
+def test_a_quick_check_names_the_line_only_in_json(quorate):
+    run = quorate("check", "lock.py")
+    assert "CPython" not in run.out + run.err
+    assert NOTE in quorate("check", "lock.py", "--format", "json").out
+
+
+@pytest.mark.usefixtures("_any_time_is_long")
 @pytest.mark.parametrize(("value", "code"), [("true", Exit.HOLDS), ("false", Exit.SAFETY)])
-def test_check_names_the_line_before_the_search_and_in_the_report(quorate, value, code):
+def test_a_slow_check_names_the_line(quorate, value, code):
     run = quorate("check", "lock.py", "-p", f"is_fixed={value}")
     assert run.code == code
-    assert NOTE in unwrapped(run.err)
     assert NOTE in unwrapped(run.out)
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("_any_time_is_long")
 @pytest.mark.parametrize(
     "words", [["--format", "json"], ["--format", "junit"], ["--format", "github"], ["--quiet"], ["-p", "Client=1,2"]]
 )
@@ -81,6 +94,7 @@ def test_every_report_keeps_the_note(quorate, words):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("_any_time_is_long")
 def test_the_html_report_keeps_the_note(quorate):
     quorate("check", "lock.py", "--report", "report.html")
     assert NOTE in Path("report.html").read_text()
@@ -102,7 +116,6 @@ def test_show_and_diff_see_the_behavior_of_the_compiled_twin(quorate):
     assert quorate("diff", "lock.py", "compiled.py").code == Exit.HOLDS
     interpreted, compiled = (quorate("show", name, "--format", "json") for name in ("lock.py", "compiled.py"))
     assert json.loads(interpreted.out)["nodes"] == json.loads(compiled.out)["nodes"]
-    assert NOTE in unwrapped(interpreted.err)
 
 
 @pytest.mark.slow
@@ -114,6 +127,7 @@ def test_mutate_edits_references_and_the_methods_of_a_dataclass(quorate):
 
 @pytest.mark.slow
 @pytest.mark.never_sampled
+@pytest.mark.usefixtures("_any_time_is_long")
 def test_a_suite_keeps_the_note_and_is_undecided_without_its_proof(quorate):
     Path("quorate.toml").write_text(SUITE)
     assert quorate("test", "--update").code == Exit.HOLDS
@@ -157,6 +171,6 @@ def test_simulate_walks_like_the_compiled_twin(quorate, value, code):
     words = ["-p", f"is_fixed={value}", "--seed", "1", "--walks", "40", "--depth", "9", "--format", "json"]
     interpreted, compiled = (quorate("simulate", name, *words) for name in ("lock.py", "compiled.py"))
     assert interpreted.code == compiled.code == code
-    assert NOTE in unwrapped(interpreted.err)
+    assert NOTE in interpreted.out
     if code == Exit.INCONCLUSIVE:
         assert json.loads(interpreted.out)["states"] == json.loads(compiled.out)["states"]

@@ -49,7 +49,7 @@ def check_annotations(result: CheckResult, spans: Mapping[str, Span], reproduce:
             title, details, span = description
             message = "\n".join([f"{subject}: {details}", f"reproduce: {reproduce}"])
             lines.append(annotation("error", message, title=title, span=span or spans.get(name) or spans.get("")))
-    for warning in result.python_warnings:
+    for warning in result.noted_warnings:
         lines.append(annotation("warning", warning.with_hint, title=warning.code, span=warning.span))
     return lines
 

@@ -120,14 +120,14 @@ def write_bmc_report(
     """Write the report of bounded model checking with z3, which has no state counts."""
     write_headline(page, result)
     if quiet:
-        write_warnings(page, result.python_warnings)
+        write_warnings(page, result.noted_warnings)
         return
     write_limits(page, result.scope.limits)
     for remark in remarks:
         page.line(remark, indent=2, hang=2)
     for trace in counterexamples(result):
         write_violation(page, trace)
-    write_warnings(page, result.python_warnings)
+    write_warnings(page, result.noted_warnings)
     if files:
         page.blank()
         write_saved_files(page, files)

@@ -65,7 +65,7 @@ class LearningSearch(CoveringSearch):
 
     @property
     def work(self) -> int:
-        return self._earlier_work + super().work + WORK_PER_RUN * self.tables.run_count
+        return self._earlier_work + super().work
 
     @property
     def memory_bytes(self) -> int:
@@ -94,7 +94,10 @@ class LearningSearch(CoveringSearch):
             return of_state(bits) | (inputs if is_action else of_state(inputs)) << new_length
 
         key = convert(local_key, local_bits, self.runs.state_bits, layout.to_full)
+        earlier_runs = self.runs.count
         run = self._run(table, key)
+        # The engine then ends its slice in time, so that other searches get their turns.
+        self.engine.parts.code.work += WORK_PER_RUN * (self.runs.count - earlier_runs)
         if self.footprints.note(table, key, run):
             raise _FootprintGrewError
         reads = tuple(convert(mask, self.runs.state_bits, local_bits, layout.to_local) for mask in run.reads)

@@ -19,7 +19,8 @@ from quorate.codegen.packing.buffers import join_words, split_words
 from quorate.codegen.packing.codec import decode_at, encode
 from quorate.codegen.packing.layout import cell_layout, field_offset, occupied_bits, state_layout
 from quorate.compiler.stubs import InterpretedAction
-from quorate.data.reasons.symmetry import SymmetryBreak
+from quorate.data.reasons.symmetry import AsymmetryKind, SymmetryBreak
+from quorate.host.step_polling import tick
 from quorate.language.types import MapType, NodeType, RecordType, Type
 from quorate.search.python_parts.lazy_values import CACHED_VALUES
 from quorate.search.python_parts.runs import Outcome, Run, Runs
@@ -27,6 +28,12 @@ from quorate.search.python_parts.unread_network import in_canonical_order
 from quorate.search.symmetry.canonical import Canonicalizer
 from quorate.search.symmetry.permutations import node_offsets, transposed_ranks, transposed_value
 from quorate.search.symmetry.reduction import NotSymmetric
+
+MAX_IMAGES = 720
+"""The most images of one run: those of a step that tells six nodes apart."""
+FREE_IMAGES = 30_000
+IMAGES_PER_RUN = 30
+"""A run in CPython takes as long as this many images, so that the check at most doubles the time spent in Python."""
 
 type Swap = tuple[NodeType, int]
 """The exchange of a node and the next one."""
@@ -45,13 +52,15 @@ class _Image(NamedTuple):
 
 
 class OrbitChecker:
-    """A source of runs that raises NotSymmetric unless they commute with the group that the `swaps` generate."""
+    """A source of runs that raises NotSymmetric unless they commute with the group that the `swaps` generate. It
+    also does so once the check costs more than a search without the reduction would."""
 
     def __init__(self, runs: Runs, swaps: Sequence[Swap], cache_dir: Path | None) -> None:
         self.runs = runs
         nodes = tuple(dict.fromkeys(node for node, _ in swaps))
         canonicalizer = Canonicalizer(runs.fallback.system.variables, nodes, cache_dir)
         self.transpositions = [_Transposition(runs, swap, canonicalizer) for swap in swaps]
+        self.image_count = 0
 
     def run(self, table: int, key: int) -> Run:
         run = self.runs.run(table, key)
@@ -62,16 +71,24 @@ class OrbitChecker:
 
     def _check_images(self, table: int, key: int, run: Run, known: int) -> list[int]:
         """Check the distinct images of the `known` bits of a key. Return the further bits on which one depends."""
-        for swap, image in self._images(table, _Image(key, known, self._normalized(run, key, known), ())):
+        original = _Image(key, known, self._normalized(run, key, known), ())
+        for number, (swap, image) in enumerate(self._images(table, original), 1):
+            self.image_count = tick(self.image_count + 1)
+            if number > MAX_IMAGES or self.image_count > FREE_IMAGES + IMAGES_PER_RUN * self.runs.count:
+                raise self._asymmetry(table, swap, "costly")
             actual = self.runs.run(table, image.key)
             if further := [mask for mask in actual.reads if mask & ~image.known]:
                 return [
                     functools.reduce(lambda mask, step: step.mask(table, mask), image.undo, mask) for mask in further
                 ]
             if self._normalized(actual, image.key, image.known) != image.expected:
-                name = self.runs.name_of(table)
-                raise NotSymmetric(SymmetryBreak(name, swap.node.describe(), "observed", self.runs.span_of(table)))
+                raise self._asymmetry(table, swap, "observed")
         return []
+
+    def _asymmetry(self, table: int, swap: _Transposition, how: AsymmetryKind) -> NotSymmetric:
+        return NotSymmetric(
+            SymmetryBreak(self.runs.name_of(table), swap.node.describe(), how, self.runs.span_of(table))
+        )
 
     def _images(self, table: int, original: _Image) -> Iterator[tuple[_Transposition, _Image]]:
         """Yield each other image with the last swap that leads to it. A step of one node has only a few."""
@@ -87,16 +104,24 @@ class OrbitChecker:
                     yield swap, image
 
     def _normalized(self, run: Run, key: int, known: int) -> Any:
-        """Return a result in a form in which it does not matter if a step writes a known value back."""
+        """Return a result in a form in which it does not matter if a step writes a known value back, or if it has
+        read a known bit set before it updates it."""
         if not isinstance(run.result, tuple):
             return run.result
         known, _ = self.runs.split(known)
-        return frozenset(
-            item._replace(written=item.written | known, bits=item.bits | key & known & ~item.written)
-            if item.ending == Ending.TAKEN
-            else item
-            for item in run.result
-        )
+        return frozenset(self._on_known_bits(item, key, known) for item in run.result)
+
+    def _on_known_bits(self, outcome: Outcome, key: int, known: int) -> Outcome:
+        if outcome.ending != Ending.TAKEN:
+            return outcome
+        bits = outcome.bits | key & known & ~outcome.written
+        updates = []
+        for update in outcome.updates:
+            if bit := update.bit_in(self.runs.fallback.system.variables, self.runs.layout) & known:
+                bits = update.applied_to(bits, bit)
+            else:
+                updates.append(update)
+        return Outcome(outcome.ending, outcome.written | known, bits, tuple(updates))
 
 
 class _Transposition:
@@ -165,7 +190,8 @@ class _Transposition:
     def _outcome(self, outcome: Outcome) -> Outcome:
         written = self._state_mask(outcome.written)
         updates = (update._replace(operands=tuple(map(self.value, update.operands))) for update in outcome.updates)
-        return Outcome(outcome.ending, written, self.state(outcome.bits) & written, in_canonical_order(updates))
+        ordered = in_canonical_order(updates, self.runs.bounded_networks)
+        return Outcome(outcome.ending, written, self.state(outcome.bits) & written, ordered)
 
 
 def _bits_at(kind: Type, mask: int, offset: int) -> int:

@@ -247,7 +247,7 @@ class StepRunner:
             updates = view._working.updates.pending
             if outcome.ending != Ending.TAKEN:
                 updates = [update for update in updates if update.variable in self.runs.bounded_networks]
-            outcomes[outcome._replace(updates=in_canonical_order(updates))] = None
+            outcomes[outcome._replace(updates=in_canonical_order(updates, self.runs.bounded_networks))] = None
         return self._result_of(outcomes)
 
     def run_plainly(self, key: int) -> tuple[Outcome, ...] | bool:

@@ -161,9 +161,10 @@ class Tables:
                 if encoded := self._encode_effect(stub, update):
                     effects += encoded
                 elif ending == Ending.TAKEN:
-                    bit = self._bit_of(update)
+                    bit = update.bit_in(self._system.variables, self._layout)
+                    assert bit
                     written |= bit
-                    bits = bits | bit if update.operator == "add" else bits & ~bit
+                    bits = update.applied_to(bits, bit)
             kept = [~word & ALL_BITS for word in split_words(written, count)]
             body = [ending, *kept, *split_words(bits, count), *effects]
             words += 1 + len(body), *body
@@ -179,11 +180,6 @@ class Tables:
                 operands = (split_words(encode(kind, value), word_count(kind)) for kind, value in pairs)
                 return [number, *(word for operand in operands for word in operand)]
         return None
-
-    def _bit_of(self, update: NetworkUpdate) -> int:
-        name, contents = self._system.variables[update.variable]
-        assert contents.has_bits
-        return 1 << self._layout.offsets[name] + contents.parts[0].rank(update.operands[0])
 
 
 def _path_words(mask: int, key: int) -> Iterator[int]:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
+from quorate.codegen.packing.layout import StateLayout
 from quorate.compiler.stubs import NetworkOperator
 from quorate.language.actions import StepPruned
 from quorate.language.declarations import Declaration
@@ -29,19 +30,32 @@ class NetworkUpdate(NamedTuple):
     def is_on_queue(self) -> bool:
         return self.operator == "clear" or len(self.operands) == 2
 
+    def bit_in(self, variables: Sequence[tuple[str, Type]], layout: StateLayout) -> int:
+        """Return the mask of the message in a packed state, or 0 unless its network is a bit set."""
+        name, contents = variables[self.variable]
+        return 1 << layout.offsets[name] + contents.parts[0].rank(self.operands[0]) if contents.has_bits else 0
 
-def in_canonical_order(updates: Iterable[NetworkUpdate]) -> tuple[NetworkUpdate, ...]:
-    """Sort the adjacent updates that commute, so that two runs have equal outcomes if they differ only in that order.
+    def applied_to(self, bits: int, bit: int) -> int:
+        return bits | bit if self.operator == "add" else bits & ~bit
 
-    These are the updates of different queues of one network, and the updates of one kind in a set or a bag.
+
+def in_canonical_order(updates: Iterable[NetworkUpdate], bounded: Container[int]) -> tuple[NetworkUpdate, ...]:
+    """Sort the updates that commute, so that two runs have equal outcomes if they differ only in that order.
+
+    Of a network that cannot overflow, only the last update of each message counts. Among the `bounded` networks,
+    adjacent updates commute if they are on different queues of one network, or of one kind in a set or a bag.
     """
-    groups = itertools.groupby(updates, lambda update: (update.variable, update.is_on_queue or update.operator))
-    return tuple(update for _, group in groups for update in sorted(group, key=_rank_of_first_operand))
+    listed = list(updates)
+    last = {_sort_key(update): update for update in listed if update.variable not in bounded}
+    others = (update for update in listed if update.variable in bounded)
+    groups = itertools.groupby(others, lambda update: (update.variable, update.is_on_queue or update.operator))
+    ordered = (update for _, group in groups for update in sorted(group, key=_sort_key))
+    return *(last[key] for key in sorted(last)), *ordered
 
 
-def _rank_of_first_operand(update: NetworkUpdate) -> tuple[str, int]:
+def _sort_key(update: NetworkUpdate) -> tuple[int, str, int]:
     kind = update.operands[0]._type
-    return kind.describe(), kind.rank(update.operands[0])
+    return update.variable, kind.describe(), kind.rank(update.operands[0])
 
 
 class PendingUpdates:

@@ -130,10 +130,10 @@ def run(options: SimulateOptions, page: TextPage, errors: TextPage, interrupted:
         page.verbatim(json.dumps(check_to_data(result, reproduce=reproduce, files=files), indent=2))
     elif options.quiet:
         write_headline(page, result)
-        write_warnings(page, result.python_warnings)
+        write_warnings(page, result.noted_warnings)
     else:
         steps = [] if options.verbose else suggest_next_steps(result, options, files)
-        notes = list(map(HiddenBugWarning, result.python_warnings))
+        notes = list(map(HiddenBugWarning, result.noted_warnings))
         write_check_report(page, result, files=files, next_steps=steps, notes=notes)
         if options.verbose:
             page.blank()
