@@ -257,6 +257,8 @@ class For:
     """A loop over a snapshot of its domain, taken when the loop starts. `continue` is `Leave(label)`.
 
     Only a model with free parameters has a `site`, at which a proof reports a loop that it cannot encode.
+    `defers_guards` marks a loop of `lowering/deferred_guards.py`, whose order cannot affect the step. Like
+    `Assign.is_multiset`, it only saves an analysis.
     """
 
     slot: int
@@ -264,6 +266,7 @@ class For:
     body: tuple[Statement, ...]
     label: int
     site: int | None = None
+    defers_guards: bool = field(default=False, compare=False, repr=False)
 
 
 @dataclass(frozen=True)

@@ -48,6 +48,7 @@ class _Describer(QuestionDescriber):
         fields = dict(vars(node))
         fields.pop("doc", None)
         fields.pop("is_multiset", None)
+        fields.pop("defers_guards", None)
         return fields | mapped_sites(node, self._describe_site)
 
 

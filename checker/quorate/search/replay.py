@@ -32,6 +32,7 @@ from quorate.language.state import State, Transition
 from quorate.language.transform.generated_steps import NO_LOCK_CYCLE
 from quorate.search.engine import SearchEngine
 from quorate.search.results import NO_STATE, Violation
+from quorate.search.transient_overflow import raise_transient_overflow
 
 
 def find_step_fault(model: Model, name: str, old: State, properties: Sequence[Property] = ()) -> Fault | None:
@@ -134,6 +135,12 @@ class TraceReplayer:
             case unknown:
                 assert_never(unknown)
 
+    def confirm_faults(self) -> None:
+        """Replay each failing step that the search has found. Raises TransientOverflowError if one is legal."""
+        for violation in self.search.stats.violations:
+            if violation.kind == "fault":
+                self.counterexample(violation)
+
     def _invariant_trace(self, violation: Violation, path: list[State]) -> Trace:
         prop = self._property_of(violation)
         views = [self.model._interpreter.at(state) for state in path[-state_count(prop.kind) :]]
@@ -176,6 +183,7 @@ class TraceReplayer:
         if fault is None and site.in_extremum:
             raise none_in_extremum(name, site.span)
         if fault is None:
+            raise_transient_overflow(self.model, name, path[-1])
             raise self.mismatch("a runtime error occurs in the kernel, but not in Python")
         return self.build_trace("fault", None, path, fault)
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from quorate.analyses.diff.explored_graph import ExploredModel, get_or_create_exploration
+from quorate.analyses.diff.explored_graph import ExploredModel, explore_model
 from quorate.analyses.diff.message_alignment import aligned_states, differs_only_in_message_types
 from quorate.analyses.diff.results import Difference, diff_graphs
 from quorate.analyses.diff.shared_numbering import IdArray, assign_row_ids
@@ -51,12 +51,7 @@ def compare(
     """
     limits = Limits(max_states, None, max_time, default_memory_limit())
     with ExitStack() as stack:
-        before, after = (
-            ExploredModel(
-                stack.enter_context(get_or_create_exploration(as_build(model, cache_dir), limits, interrupted))
-            )
-            for model in (old, new)
-        )
+        before, after = (explore_model(as_build(model, cache_dir), limits, interrupted, stack) for model in (old, new))
         deadline = Deadline(max_time, interrupted)
         try:
             return diff_graphs(before, after, _assign_state_ids(before, after, mapping, deadline), deadline)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import ExitStack
 from typing import Any
 
 from quorate.analyses.diff.shared_numbering import IdArray
@@ -20,16 +20,19 @@ from quorate.search.liveness.lasso import bfs_path
 from quorate.search.liveness.mapped_states import PackedStates
 from quorate.search.options import SearchOptions
 from quorate.search.replay import TraceReplayer
+from quorate.search.transient_overflow import interpreting_overflows
 
 
-def get_or_create_exploration(
-    build: ModelBuild, limits: Limits, interrupted: Callable[[], bool]
-) -> AbstractContextManager[Exploration]:
-    """Return the exploration cached on `build` if it has at most `limits.max_states` states, or else a new one."""
+@interpreting_overflows
+def explore_model(
+    build: ModelBuild, limits: Limits, interrupted: Callable[[], bool], stack: ExitStack
+) -> ExploredModel:
+    """Explore a model until `stack` closes, or reuse the exploration on `build` if that is within `limits`."""
     cached: Exploration | None = build.space
     if cached is not None and cached.search.store.count <= (limits.max_states or math.inf):
-        return nullcontext(cached)
-    return Exploration(build, (), SearchOptions(limits, interrupted, threads=1), may_interpret=True)
+        return ExploredModel(cached)
+    run = Exploration(build, (), SearchOptions(limits, interrupted, threads=1), may_interpret=True)
+    return ExploredModel(stack.enter_context(run))
 
 
 class ExploredModel:
@@ -39,12 +42,12 @@ class ExploredModel:
         """Complete the exploration and build its graph. Raises UsageError if the search stops early."""
         self.exploration, self.model, self.kernel, self.search = run, run.model, run.kernel, run.search
         self.name = type(run.model).__name__
+        self._replay = TraceReplayer(self.model, self.kernel, self.search, ())
         self._require_complete((None if run.is_complete else run.run()) or run_until_stopped(self._build_graph))
         system, tally = self.kernel.system, self.search.stats
         bounds = [system.sites[i].span.text() for i, cut in enumerate(tally.cuts) if cut]
         bounds += [prop.name for prop, dropped in zip(system.constraints, tally.dropped, strict=False) if dropped]
         self.bounded = tuple(f"{self.name}: {cut}" for cut in bounds)
-        self._replay = TraceReplayer(self.model, self.kernel, self.search, ())
 
     def _build_graph(self) -> None:
         if self.search.is_fully_expanded:
@@ -53,6 +56,7 @@ class ExploredModel:
     def _require_complete(self, stopped: Inconclusive | None) -> None:
         if stopped is None and self.search.is_fully_expanded:
             return
+        self._replay.confirm_faults()
         reason = "a step raises a runtime error" if self.search.stats.violations else "not all states were reached"
         if stopped is not None:
             reason = stopped.reason

@@ -27,6 +27,7 @@ from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.options import SearchOptions
+from quorate.search.transient_overflow import interpreting_overflows
 
 FIRST_SLICES = {Strategy.NOVELTY: 4.0, Strategy.EXHAUSTIVE: 2.0, Strategy.WALKS: 1.0, Strategy.COVERING: 4.0}
 """The seconds that a search gets in the first round, not counting compilation."""
@@ -182,6 +183,7 @@ def _is_bug(result: CheckResult) -> bool:
     return fault is None or fault.kind != "capacity"
 
 
+@interpreting_overflows
 def run_strategy(
     build: ModelBuild, names: Sequence[str], strategy: Strategy, seconds: float, interrupted: Callable[[], bool]
 ) -> CheckResult:

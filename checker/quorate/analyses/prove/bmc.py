@@ -40,6 +40,7 @@ from quorate.language.loading.property_selection import select_properties, usabl
 from quorate.language.model import Model, as_model_instance
 from quorate.language.properties.base import Property
 from quorate.search.replay import find_step_fault
+from quorate.search.transient_overflow import raise_transient_overflow
 from quorate.smt.terms import BoolTerm, and_, not_, or_
 from quorate.smt.turns import taking_turns
 
@@ -264,8 +265,10 @@ class _BmcUnroller:
 
     def _fault_trace(self, action: str, states: Sequence[Any]) -> Trace:
         """Return the trace through `states`, after confirming natively that `action` fails in the last one."""
-        fault = find_step_fault(self.model, action, self.model._interpreter.state_from_data(dict(states[-1])))
+        state = self.model._interpreter.state_from_data(dict(states[-1]))
+        fault = find_step_fault(self.model, action, state)
         if fault is None:
+            raise_transient_overflow(self.model, action, state)
             refuse_none_in_extremum(self.model, action)
             raise InternalError("z3 found a failing step that succeeds in native Python", hint=BUG_REPORT_HINT)
         trace = replay_trace(self.model, Property("invariant", _always_false), None, states)

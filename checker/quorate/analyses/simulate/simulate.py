@@ -31,6 +31,7 @@ from quorate.search.initial_states import InitialStates, enumerate_initial_state
 from quorate.search.limits import Limits
 from quorate.search.options import SearchOptions
 from quorate.search.scenario_search import ScenarioRestriction
+from quorate.search.transient_overflow import interpreting_overflows
 from quorate.search.verdicts import CheckResultBuilder
 
 SEED_RANGE = 1_000_000
@@ -43,6 +44,7 @@ DEFAULT_SECONDS = 10.0
 """The time limit when neither `walks` nor `max_time` is given."""
 
 
+@interpreting_overflows
 def simulate(
     model: Model | type[Model] | ModelBuild,
     *,

@@ -48,9 +48,16 @@ class OrderUses(ListUses):
     def loop_dependence(self, loop: ir.For) -> AsymmetryKind | None:
         """Return the reason why the order of a loop may matter, or None if it cannot."""
         order = self._loop_order(loop)
+        return order.order_dependence(self._multisets(order), self._excluded_from(loop.domain))
+
+    def can_defer_guards(self, loop: ir.For) -> bool:
+        order = self._loop_order(loop)
+        return order.can_defer_guards(self._multisets(order), self._excluded_from(loop.domain))
+
+    def _multisets(self, order: LoopOrder) -> set[int]:
+        """Return the slots of the lists that a loop appends to, and whose order nothing observes."""
         appended = order.appended_lists()
-        multisets = {slot for slot, values in appended.items() if not any(map(self.is_order_observed, values))}
-        return order.order_dependence(multisets, self._excluded_from(loop.domain))
+        return {slot for slot, values in appended.items() if not any(map(self.is_order_observed, values))}
 
     def may_skip_error(self, quantifier: ir.Fold, position: int) -> bool:
         """Return True if the order of a clause may decide whether `any` or `all` stops before an error."""

@@ -44,22 +44,50 @@ class LoopOrder:
         The order of the `appended_lists` in the slots `multisets` is disregarded. The domain must exclude the values
         that the expressions in `skipped` have when the loop starts.
         """
-        labels = {self.loop.label, *(node.label for node in self.body if isinstance(node, ir.For | ir.Block))}
-        if any(isinstance(node, ir.Leave) and node.label not in labels for node in self.body):
+        if self.loop.defers_guards:
+            return None
+        if self._ends_early():
             search = as_search(self.loop, self._escaping_locals())
             is_search = search is not None and search.as_quantifier() is not None
             return None if is_search and not self.may_fail(self.loop.body) else "ends early"
         if len(self._competing_outcomes(self.loop.body)) > 1:
             return "ends differ"
+        return self._data_dependence(multisets, self._invariant_keys(skipped))
+
+    def can_defer_guards(self, multisets: Container[int], skipped: Iterable[ir.Expr]) -> bool:
+        """Return True if the order matters only for the way in which the step is aborted, and the iterations have the
+        heads and tails that `deferred_guards.py` needs. A tail starts at the first use of anything that they share."""
+        domain = self.loop.domain
+        # In a bag, an iteration could see the writes of an equal one that a guard has ended.
+        is_set = isinstance(domain, ir.Elements) and isinstance(domain.container.type, SetType)
+        if not is_set or self._ends_early() or len(self._competing_outcomes(self.loop.body)) <= 1:
+            return False
+        keys = self._invariant_keys(skipped)
+        if self._data_dependence(multisets, keys) is not None:
+            return False
+        shared = [region for region in self._regions if not self._has_disjoint_accesses(region, keys)]
+        accumulators = self._escaping_locals()
+        steps = list(_straight_line(self.loop.body))
+        tail = itertools.dropwhile(lambda step: not _uses_any(step, shared, accumulators), steps)
+        return len(self._abort_outcomes(tuple(tail))) <= 1
+
+    def _ends_early(self) -> bool:
+        labels = {self.loop.label, *(node.label for node in self.body if isinstance(node, ir.For | ir.Block))}
+        return any(isinstance(node, ir.Leave) and node.label not in labels for node in self.body)
+
+    def _data_dependence(self, multisets: Container[int], keys: set[Any]) -> AsymmetryKind | None:
+        """Return the reason why an iteration may depend on what another has assigned, or None if it cannot."""
         if not all(slot in multisets or self._is_accumulator(slot) for slot in self._escaping_locals()):
             return "keeps"
-        written = {_region_of(node.target) for node in self.body if isinstance(node, ir.Store | ir.Update)}
-        # The outermost regions do not overlap, so each can be independent of the order for its own reason.
-        regions = [inner for inner in written if not any(_contains(outer, inner) for outer in written - {inner})]
-        keys = self._invariant_keys(skipped)
-        if not all(self._has_disjoint_accesses(region, keys) or self._writes_commute(region) for region in regions):
-            return "same place"
-        return None
+        if all(self._has_disjoint_accesses(region, keys) or self._writes_commute(region) for region in self._regions):
+            return None
+        return "same place"
+
+    @functools.cached_property
+    def _regions(self) -> list[Region]:
+        """The outermost written regions. They do not overlap, so each can be order-independent for its own reason."""
+        written = _written_regions(self.loop.body)
+        return [inner for inner in written if not any(_contains(outer, inner) for outer in written - {inner})]
 
     def _abort_outcomes(self, code: Any, holds: Container[ir.Expr] = ()) -> set[Any]:
         """Return the distinct ways in which some code can abort the step if the conditions `holds` are true: a guard,
@@ -120,8 +148,12 @@ class LoopOrder:
 
     def _escaping_locals(self) -> list[int]:
         """Return the slots of the locals that the loop changes and that also occur outside it."""
-        inside, everywhere = _count_local_uses(self.body), _count_local_uses(walk_ir(self.part))
-        return [slot for slot in self.varying_slots if slot != self.loop.slot and everywhere[slot] > inside[slot]]
+        inside = _count_local_uses(self.body)
+        return [slot for slot in self.varying_slots if slot != self.loop.slot and self._uses[slot] > inside[slot]]
+
+    @functools.cached_property
+    def _uses(self) -> Counter[int]:
+        return _count_local_uses(walk_ir(self.part))
 
     def _is_accumulator(self, slot: int) -> bool:
         """Return True if the loop uses a local only to accumulate with a single order-independent operator."""
@@ -241,12 +273,43 @@ class LoopOrder:
         return len(operators) == 1 and None not in operators and reads == len(stores)
 
     def _is_loop_variant(self, value: ir.Expr) -> bool:
-        written = {node.target.variable for node in self.body if isinstance(node, ir.Store | ir.Update)}
-        return any(
-            (isinstance(node, ir.Local) and node.slot in self.varying_slots)
-            or (isinstance(node, ir.Variable) and node.index in written)
-            for node in walk_ir(value)
-        )
+        """Return False only if an expression has the same value, or aborts in the same way, in every iteration.
+
+        An expression writes no state, so its result depends only on the state and the locals that it reads. The
+        compiler rejects a read that no assignment precedes. Hence a local that occurs only inside the expression, such
+        as a parameter of a helper, gets its value there, and carries nothing over from another iteration. Likewise, a
+        local whose only assignment is in the loop has the value of that definition.
+        """
+        if any(True for region in self._regions for _ in _read_paths(value, region)):
+            return True
+        inside = _count_local_uses(walk_ir(value))
+        inputs = {slot for slot in self.varying_slots if 0 < inside[slot] < self._uses[slot]}
+        defined = self.definitions.keys() - self._escaping_locals() if inputs else set()
+        return any(slot not in defined or self._is_loop_variant(self.definitions[slot]) for slot in inputs)
+
+
+def _straight_line(body: Sequence[ir.Statement]) -> Iterator[ir.Statement | ir.Expr]:
+    """Yield the statements and the conditions of branches, such that each path takes them in this order."""
+    for statement in body:
+        match statement:
+            case ir.Branch(condition, then, otherwise):
+                yield condition
+                yield from _straight_line((*then, *otherwise))
+            case ir.Block(_, inner):
+                yield from _straight_line(inner)
+            case _:
+                yield statement
+
+
+def _uses_any(code: Any, regions: Collection[Region], slots: Collection[int]) -> bool:
+    """Return True if some code reads or writes one of the regions or locals."""
+    writes = any(_contains(region, written) for region in regions for written in _written_regions(code))
+    reads = any(True for region in regions for _ in _read_paths(code, region))
+    return writes or reads or not _count_local_uses(walk_ir(code)).keys().isdisjoint(slots)
+
+
+def _written_regions(code: Any) -> set[Region]:
+    return {_region_of(node.target) for node in walk_ir(code) if isinstance(node, ir.Store | ir.Update)}
 
 
 def _guarded_insertions(loop: ir.For) -> Iterator[ir.Update]:

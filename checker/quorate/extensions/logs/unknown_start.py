@@ -12,6 +12,7 @@ from quorate.language.state import State
 from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.options import SearchOptions
+from quorate.search.replay import TraceReplayer
 
 
 def reachable_states(model: Model, interrupted: Callable[[], bool]) -> list[State]:
@@ -24,6 +25,7 @@ def reachable_states(model: Model, interrupted: Callable[[], bool]) -> list[Stat
         if interrupted():
             raise KeyboardInterrupt
         search = exploration.search
+        TraceReplayer(model, exploration.kernel, search, ()).confirm_faults()
         if stopped is not None:
             message = f"{type(model).__name__} has too many states for --from-the-middle: over {MAX_POSSIBLE_STATES:,}"
             raise UsageError(message, hint="give the adapter a smaller model")

@@ -105,6 +105,7 @@ def how_likely(
     ):
         stopped = run.run()
         if run.search.stats.violations:
+            TraceReplayer(model, run.kernel, run.search, ()).confirm_faults()
             hint = "run `quorate check` to see the failing step, and fix it first"
             raise UsageError(f"a step of {type(model).__name__} raises an error", hint=hint)
         explored = ExploredMdp(run, build.cache_dir, self_loops=schedule == "uniform", rates=exact_rates)

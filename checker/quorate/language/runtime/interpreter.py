@@ -25,6 +25,7 @@ from quorate.language.objects.findings import SharedObjectError
 from quorate.language.placeholders.class_constants import resolve_constant
 from quorate.language.reserved_names import error_at
 from quorate.language.runtime.picks import PickedArguments, agreed_value, all_tapes, run_on_tape
+from quorate.language.runtime.reruns import run_compiled_action
 from quorate.language.runtime.runtime_errors import fault_from_exception, is_beyond_python
 from quorate.language.source.locations import find_declaration
 from quorate.language.state import State, Transition, value_to_data
@@ -376,7 +377,7 @@ class Interpreter:
     def run_action(self, action: Action, arguments: Mapping[str, Any], state: State) -> Transition | None:
         """Execute an action's body with one choice of arguments. Return None if the step is disabled."""
         working = self.begin_step(state, arguments)
-        step = self._transition(action, working, arguments, self.call)
+        step = self._transition(action, working, arguments, None)
         if step is not None and step.fault and is_beyond_python(step.fault) and self.runs_on_objects(action):
             # Python gives the step no meaning, but the language may.
             on_values = self.run_on_values(action, arguments, state)
@@ -389,7 +390,9 @@ class Interpreter:
         """Like `run_action`, but on values even if the action does not compile."""
         return self._transition(action, self.begin_step(state, arguments), arguments, self.call_on_values)
 
-    def _transition(self, action: Action, working: Any, arguments: Mapping[str, Any], call: Call) -> Transition | None:
+    def _transition(
+        self, action: Action, working: Any, arguments: Mapping[str, Any], call: Call | None
+    ) -> Transition | None:
         try:
             self.run_body(action, working, arguments, call)
         except StepDisabled:
@@ -430,6 +433,9 @@ class Interpreter:
     def run_body(self, action: Action, view: Any, arguments: Mapping[str, Any], call: Call | None = None) -> None:
         """Run an action's method on a view from `begin_step`. In a transient state (see `late_messages.py`), a step
         that receives no message is pruned at its first send, or else at its end."""
+        if call is None and not self.may_pick(action):
+            run_compiled_action(self, action, view, arguments)
+            return
         call = call or self.call
         bound = self.meta.late_bound
         if bound is None or action.kind != "action" or not bound.is_transient(view._before):
@@ -460,7 +466,7 @@ class Interpreter:
         body = body or action.body
         if not self.may_pick(action):
             return body
-        self._prepare_picks(action.body)
+        self.prepare_picks(action.body)
         return functools.partial(run_on_tape, arguments.tape if isinstance(arguments, PickedArguments) else None, body)
 
     def may_pick(self, action: Action) -> bool:
@@ -468,7 +474,7 @@ class Interpreter:
         # A subclass may run a compiled action on objects, but that has no picks.
         return Interpreter.runs_on_objects(self, action)
 
-    def _prepare_picks(self, function: Callable[..., Any]) -> None:
+    def prepare_picks(self, function: Callable[..., Any]) -> None:
         prepared = self.model._object_findings.prepared_for_picks
         if function not in prepared:
             from quorate.language.runtime.runtime_checks import prepare_picks
@@ -498,7 +504,7 @@ class Interpreter:
     def holds_on_objects(self, condition: Callable[..., Any], views: Sequence[Any]) -> bool:
         predicate = getattr(condition, "predicate", condition)
         if predicate in self.model._object_findings.conditions_on_objects:
-            self._prepare_picks(predicate)
+            self.prepare_picks(predicate)
             return agreed_value(predicate.__name__, functools.partial(self._evaluate_once, condition, views))
         return self._evaluate_once(condition, views)
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 import itertools
 import re
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
 from quorate.analyses.diff.diff import MAX_NATIVE_STATES, comparison_timeout_error
-from quorate.analyses.diff.explored_graph import ExploredModel, get_or_create_exploration
+from quorate.analyses.diff.explored_graph import ExploredModel, explore_model
 from quorate.analyses.diff.results import Difference, diff_graphs
 from quorate.analyses.diff.shared_numbering import IdArray
 from quorate.analyses.diff.tla.dump_parser import SpecificationGraph
@@ -47,8 +48,8 @@ def compare_with(
     Raises UsageError if they are incomparable or the exploration is incomplete, and LoadError if either is invalid.
     """
     limits = Limits(max_states, None, max_time, default_memory_limit())
-    with get_or_create_exploration(as_build(model, cache_dir), limits, interrupted) as run:
-        new = ExploredModel(run)
+    with ExitStack() as stack:
+        new = explore_model(as_build(model, cache_dir), limits, interrupted, stack)
         if new.count > MAX_NATIVE_STATES:
             message = f"{new.count:,} states are too many to compare with a specification"
             raise UsageError(message, hint=f"the limit is {MAX_NATIVE_STATES:,}: choose smaller parameters")

@@ -19,6 +19,7 @@ from quorate.analyses.prove.parameterized.validation.samples import BiasedRandom
 from quorate.analyses.prove.parameterized.validation.subjects import ActionSubject
 from quorate.analyses.prove.parameterized.validation.terms import TermNode
 from quorate.language.model import Model
+from quorate.language.runtime.reruns import overflow_on_values
 from quorate.language.state import State
 
 ROUND_SIZES = (2, 3, 1, 4, 5)
@@ -59,8 +60,9 @@ def _compare_idleness(comparison: PythonComparison, parts: Sequence[FairStep], s
     [action] = [action for action in model._meta.actions if action.name == name]
     if math.prod(kind.cardinality for kind in action.arguments.values()) > MAX_ARGUMENTS:
         return
-    steps = list(model._interpreter.transitions(state, only=name))
-    if any(step.state is None for step in steps):
+    interpreter = model._interpreter
+    steps = list(interpreter.transitions(state, only=name))
+    if any(step.state is None for step in steps) or overflow_on_values(interpreter, action, state):
         # A proof does not cover states in which a step fails or is pruned.
         return
     is_idle = all(step.state == state for step in steps)
