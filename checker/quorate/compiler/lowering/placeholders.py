@@ -21,7 +21,7 @@ from quorate.language.types import MapType, Type
 def lower_constant(ctx: LoweringContext, value: Any, node: ast.AST) -> Lowered:
     """Lower an object outside the state. A placeholder becomes the expression that it stands for, and not its value,
     because a proof may leave the parameters in it free."""
-    if isinstance(value, dict) and placeholders_in(list(value)):
+    if isinstance(value, dict | frozendict) and placeholders_in(list(value)):
         # Two such keys may turn out to be equal.
         raise ctx.unsupported(node, "a dict whose keys depend on the model", "use if and elif", "Q310", is_limit=True)
     if not isinstance(value, Placeholder):
@@ -46,6 +46,6 @@ def lower_constant(ctx: LoweringContext, value: Any, node: ast.AST) -> Lowered:
 
 def _with_keys(value: Any, kind: Type) -> Any:
     """Expand the value of a map field that is given once for all keys."""
-    if isinstance(kind, MapType) and not isinstance(value, dict):
+    if isinstance(kind, MapType) and not isinstance(value, dict | frozendict):
         return {EveryValue(kind.key_type): _with_keys(value, kind.value_type)}
     return value

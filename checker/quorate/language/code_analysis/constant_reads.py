@@ -460,7 +460,7 @@ def _has_number(value: Any) -> bool:
         if id(item) in visited:
             continue
         visited[id(item)] = item
-        if isinstance(item, dict):
+        if isinstance(item, dict | frozendict):
             pending += [*item, *item.values()]
         elif isinstance(item, tuple | list | set | frozenset):
             pending += item
@@ -473,4 +473,4 @@ def _has_number(value: Any) -> bool:
 
 def _is_quantity(value: Any) -> bool:
     """Return True for a value from which a count can be computed: a number, or a collection through its length."""
-    return _has_number(value) or isinstance(value, tuple | list | set | frozenset | dict | enum.EnumMeta)
+    return _has_number(value) or isinstance(value, tuple | list | set | frozenset | dict | frozendict | enum.EnumMeta)

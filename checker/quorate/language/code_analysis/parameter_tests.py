@@ -351,7 +351,7 @@ def _identity(value: Any) -> object:
     """Return a key that is equal for two values only if the analysis cannot distinguish them."""
     if type(value) in (tuple, list):
         return type(value), *map(_identity, value)
-    if type(value) is dict:
+    if type(value) in (dict, frozendict):
         return dict, _identity(list(value.items()))
     is_blank = type(value) is object or (type(value) is set and not value)
     return (type(value),) if is_blank else id(value)

@@ -290,7 +290,7 @@ def _structure(value: Any) -> Any:
             return _structure((value.body, value.arguments, value.fair, value.durable))
         case Declaration() | Expression() | ActionDeclaration() | RecordConstant() | NodeConstant():
             return type(value), _structure(vars(value))
-        case dict():
+        case dict() | frozendict():
             return [(_structure(key), _structure(item)) for key, item in value.items()]
         case list() | tuple():
             return [_structure(item) for item in value]

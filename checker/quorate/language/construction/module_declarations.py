@@ -143,7 +143,7 @@ def _components(value: Any) -> Iterable[Any]:
     match value:
         case Declaration() | Expression() | Assume() | RecordConstant() | ActionDeclaration() | Property():
             return vars(value).values()
-        case dict():
+        case dict() | frozendict():
             return [*value, *value.values()]
         case list() | tuple() | set() | frozenset():
             return value

@@ -193,7 +193,7 @@ def _method_labels(classes: list[type]) -> dict[int, Label]:
 
 def _data_parts(value: Any) -> tuple[Any, ...]:
     kind = type(value)
-    if kind in (dict, MappingProxyType):
+    if kind in (dict, frozendict, MappingProxyType):
         return tuple(value.items())
     if kind in (list, set):
         return (frozenset(value),) if kind is set else tuple(value)

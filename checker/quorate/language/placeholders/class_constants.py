@@ -36,7 +36,7 @@ def resolve_constant(value: Any, resolver: Resolver) -> Any:
             return value
         case _ if is_data_object(value):
             return type(value)(**{name: resolve_constant(item, resolver) for name, item in fields_of(value).items()})
-        case dict():
+        case dict() | frozendict():
             entries = ((_expand(key, resolver), resolve_constant(item, resolver)) for key, item in value.items())
             return {key: item for keys, item in entries for key in keys}
         case list() | tuple():

@@ -44,7 +44,7 @@ def _with_shared_read(asymmetry: SymmetryBreak, loop: ir.For, part: ModelPart, s
 
 
 def _with_rival_lines(asymmetry: SymmetryBreak, loop: ir.For, part: ModelPart, system: ir.System) -> SymmetryBreak:
-    """Name a send that a bound of its network may prune, and another line of the loop that may fail."""
+    """Name a send that a bound of its network may prune, and code that may fail, preferably on another line."""
     nodes = list(walk_ir(loop.body))
     guards = [node for node in nodes if isinstance(node, ir.Guard) and node.kind != "assert"]
     if not guards or any(system.sites[guard.site].is_written for guard in guards):
@@ -54,7 +54,7 @@ def _with_rival_lines(asymmetry: SymmetryBreak, loop: ir.For, part: ModelPart, s
     failing = PartialityAnalysis(part).failing
     fallible = (node for node in nodes if id(node) in failing or getattr(node, "kind", None) == "assert")
     spans = (first_span(node, system) for node in fallible)
-    other = next((span for span in spans if span and send and span.line != send.line), None)
+    other = min(filter(None, spans), key=lambda span: send is not None and span.line == send.line, default=None)
     if send is None or other is None:
         return asymmetry
     return dataclasses.replace(asymmetry, span=None, rivals=(send, other))
