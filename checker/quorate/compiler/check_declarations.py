@@ -14,6 +14,7 @@ from quorate.compiler.ir_walk import write_set
 from quorate.compiler.redeclared_types import resized_type_errors, stale_receiver_errors
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Diagnostic, Span, did_you_mean
+from quorate.host.frozen_dict import frozendict
 from quorate.language.actions import Action
 from quorate.language.code_analysis.call_graph import definition_tree
 from quorate.language.construction.initial_value_hints import suggest_init

@@ -10,6 +10,7 @@ from quorate.compiler.lowering.context import LoweringContext
 from quorate.compiler.lowering.scope import Lowered, StaticValue
 from quorate.compiler.lowering.values import lower_parameter, to_constant
 from quorate.data.errors import DeclarationError
+from quorate.host.frozen_dict import frozendict
 from quorate.language.declarations import RecordConstant
 from quorate.language.node_declarations import NodeConstant
 from quorate.language.params import Expression

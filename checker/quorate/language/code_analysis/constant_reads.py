@@ -22,6 +22,7 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from quorate.data.errors import Diagnostic, Span
+from quorate.host.frozen_dict import frozendict
 from quorate.language.code_analysis.parameter_tests import SilentTests
 from quorate.language.node_declarations import Node
 from quorate.language.source.locations import find_class_def, is_library_module, is_library_path, node_span

@@ -20,6 +20,7 @@ from types import FunctionType, MethodType
 from typing import Any
 
 from quorate.data.errors import Diagnostic
+from quorate.host.frozen_dict import frozendict
 from quorate.language.code_analysis.call_graph import definition_tree, is_library_function
 from quorate.language.declarations import RecordConstant
 from quorate.language.params import Bound, Expression, Param, untestable_error

@@ -15,6 +15,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import Diagnostic
+from quorate.host.frozen_dict import frozendict
 from quorate.language.actions import ActionDeclaration
 from quorate.language.code_analysis.overrides import LIST_ATTRIBUTES
 from quorate.language.construction.metadata import lookup_attribute

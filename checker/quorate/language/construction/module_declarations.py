@@ -13,6 +13,7 @@ from collections.abc import Iterable
 from typing import Any
 from weakref import WeakSet
 
+from quorate.host.frozen_dict import frozendict
 from quorate.language.actions import ActionDeclaration
 from quorate.language.code_analysis.call_graph import named_functions
 from quorate.language.code_analysis.constant_reads import is_assigned_in

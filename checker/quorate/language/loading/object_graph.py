@@ -32,6 +32,7 @@ from typing import Any
 
 from quorate.data.errors import Span
 from quorate.host.digest import digest
+from quorate.host.frozen_dict import frozendict
 from quorate.host.question import UndescribableError
 from quorate.language.code_analysis.call_graph import is_library_function
 from quorate.language.code_analysis.members import member_functions

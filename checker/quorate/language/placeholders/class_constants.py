@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from quorate.data.errors import ParameterError
+from quorate.host.frozen_dict import frozendict
 from quorate.language.declarations import RecordConstant, Resolver
 from quorate.language.node_declarations import NodeConstant, Party
 from quorate.language.params import Expression
