@@ -45,7 +45,7 @@ class M(Model):
         for p in {domain}:
 {body}
 """
-# The name of each network, its declaration, its capacity, and whether it prunes.
+# The declaration of each network, its capacity, and whether it prunes.
 NETWORKS = {
     "fifo": ('order="fifo", capacity=1, when_full="prune"', 1, True),
     "bag": ('duplicates=False, capacity=3, when_full="prune"', 3, True),
@@ -191,11 +191,8 @@ def compare_with_all_orders(probe, folder, network, body, rng):
             assert len(outcomes) == 1 or outcomes <= {FAILS, PRUNED, DISABLED}, (body, plain)
             worst.append(next((abort for abort in (FAILS, PRUNED) if abort in outcomes), outcomes.copy().pop()))
         state = to_state(model, plain)
-        compiled, replayed = kernel.steps(state)["tell"], probe.native_steps(model, state)["tell"]
-        assert (FAILS if compiled.fault else (compiled.cuts, compiled.states)) == summary(worst, state), (body, plain)
-        # A replay has plain objects for the other orders, and these check the range of `count` only at the end.
-        if not (is_deferred and compiled.fault and "self.count[p] " in body):
-            assert probe.comparable(replayed) == probe.comparable(compiled) or (replayed.fault and compiled.fault)
+        for answer in kernel.steps(state)["tell"], probe.native_steps(model, state)["tell"]:
+            assert (FAILS if answer.fault else (answer.cuts, answer.states)) == summary(worst, state), (body, plain)
     return [*accepted, "deferred" if is_deferred else "compiled"]
 
 

@@ -5,8 +5,10 @@ import pytest
 from quorate import Int, Message, Network, check
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import DeclarationError
+from quorate.data.reasons.symmetry import suggest_symmetric_rewrite
 from quorate.language.loading.finder import find_model
 from quorate.search.symmetry import reduction
+from quorate.search.symmetry.break_causes import refine_break
 from quorate.search.symmetry.static_check import find_asymmetries
 
 MODEL = """\
@@ -87,6 +89,16 @@ def test_cpython_and_reduce_prune_alike(build, options):
 )
 def test_order_dependent_loop_is_not_symmetric(build, options, body):
     assert any(find_asymmetries(compile_model(build(options, body, "self.N"))).values())
+
+
+@pytest.mark.never_sampled
+def test_advice_for_a_send_that_may_fail_names_no_guard_and_works(build):
+    body = SEND.replace("term[s]", "term[p]")
+    system = compile_model(build(FIFO, body, "self.N"))
+    [(node, parts)] = find_asymmetries(system).items()
+    [(part, asymmetry)] = parts.items()
+    assert "set(N)" in suggest_symmetric_rewrite(refine_break(asymmetry, node, part, system))
+    assert not any(find_asymmetries(compile_model(build(FIFO, body, "set(self.N)"))).values())
 
 
 @pytest.mark.parametrize("options", [{"when_full": "prune"}, {"when_full": "drop", "duplicates": False}])

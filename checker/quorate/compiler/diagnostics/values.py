@@ -140,7 +140,7 @@ def nothing(self):
     Entry(
         "Q312",
         "unbounded value",
-        "Build the value with a comprehension, or limit its length with a slice.",
+        "Build the value with a comprehension, or limit its length with a slice. Make room in a full collection first.",
         """\
 @action(i=Server)
 def note(self, i):

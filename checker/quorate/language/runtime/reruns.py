@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from weakref import WeakSet
 
 from quorate.data.trace import Fault
@@ -21,9 +21,8 @@ from quorate.language.runtime.runtime_errors import fault_from_exception, is_bey
 from quorate.language.state import State
 from quorate.language.types import ModelFault
 
-if TYPE_CHECKING:
-    from quorate.language.runtime.interpreter import Interpreter
-
+type Interpreter = Any
+"""The class of `interpreter.py`, which imports this module."""
 OUTSIDE_TYPE = ("capacity", "range", "none")
 """The kinds of error for a value that does not fit its type."""
 DEFERRING_BODIES: WeakSet[Callable[..., Any]] = WeakSet()

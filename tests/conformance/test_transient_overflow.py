@@ -1,0 +1,127 @@
+"""The capacity of a collection applies when the step ends, whether or not the action compiles.
+
+Version 2.0.0 reported an error in compiled code at once. The counts follow by hand: the log is any list of at most two
+bits, of which there are seven.
+"""
+
+import textwrap
+
+import pytest
+
+from quorate import bounded_check, check, compare, prove, simulate
+from quorate.data.errors import NotCompiledError
+
+pytestmark = [pytest.mark.never_sampled, pytest.mark.slow]
+
+MODEL = """
+class M(Model):
+    Bit = Int(0, 1)
+    log = Seq(Bit, 2, init=[])
+    size = Int(0, 3, init=0)
+
+    @action(v=Bit)
+    def slide(self, v):
+{body}
+        self.size = len(self.log)
+
+    @invariant
+    def counted(self):
+        return self.size == len(self.log){more}
+"""
+SLIDE = "self.log.append(v)\nif len(self.log) > 2:\n    self.log.pop(0)"
+IN_CPYTHON = "while False:\n    pass\n"
+
+
+@pytest.fixture
+def load(probe, tmp_path):
+    return lambda body, more="": probe.load(MODEL.format(body=textwrap.indent(body, " " * 8), more=more), tmp_path)()
+
+
+@pytest.mark.parametrize("prefix", ["", IN_CPYTHON])
+@pytest.mark.parametrize(
+    ("body", "verdict"),
+    [
+        (SLIDE, "holds"),
+        ("self.log = self.log + [v]\nself.log = self.log[-2:]", "holds"),
+        ("self.log.append(v)\nrequire(len(self.log) <= 2)", "holds"),
+        ("self.log.append(v)\nwithin(len(self.log) <= 2)", "holds within bounds"),
+    ],
+)
+def test_overflow_inside_a_step_is_legal(load, prefix, body, verdict):
+    result = check(load(prefix + body))
+    assert (result.verdict.name, result.states.distinct) == (verdict, 7)
+
+
+@pytest.mark.parametrize("prefix", ["", IN_CPYTHON])
+@pytest.mark.parametrize(
+    ("body", "kind"),
+    [
+        ("self.log.append(v)", "capacity"),
+        ("self.log.append(v)\nif len(self.log) > 2 and v:\n    self.log.pop(0)", "capacity"),
+        (f"{SLIDE}\n    assert False", "assert"),
+    ],
+)
+def test_error_is_that_of_the_whole_step(load, prefix, body, kind):
+    trace = check(load(prefix + body)).trace
+    assert (trace.fault.kind, len(trace.steps)) == (kind, 3)
+
+
+def test_violation_after_an_overflow_is_found(load):
+    model = load(f"{SLIDE}\n    self.size = 0\n    return")
+    assert check(model).trace.property == "counted"
+    assert simulate(model, seed=1, walks=20).trace.property == "counted"
+
+
+def test_other_analyses_agree(load):
+    assert compare(load(SLIDE), load(IN_CPYTHON + SLIDE)).same
+    assert simulate(load(SLIDE), seed=1, walks=20).trace is None
+    model = load(SLIDE)
+    [state] = model.initial_states()
+    for _ in range(3):
+        state = model.successors(state)[-1].state
+    assert list(state["log"]) == [1, 1]
+
+
+def test_action_that_runs_as_a_stub_reads_everything_again(load):
+    """A step invariant in CPython makes a memoized stub of each action. Only the rerun reads `size`."""
+    more = "\n\n    @step_invariant\n    def any_step(old, new):\n        return str(new.size) != ''"
+    body = "self.log.append(v)\nif len(self.log) > 2:\n    self.log.pop(self.size - 2)"
+    assert check(load(body, more)).states.distinct == 7
+
+
+def test_analyses_of_the_ir_refuse_or_assume(load, tmp_path):
+    for options in {"audit": True}, {"reduce": True}, {"store": tmp_path / "store"}:
+        with pytest.raises(NotCompiledError, match="must compile"):
+            check(load(SLIDE), **options)
+    with pytest.raises(NotCompiledError, match="must compile"):
+        bounded_check(load(SLIDE), max_depth=4)
+    assert prove(load(SLIDE)).properties["counted"].proof.possible_failures == ("capacity",)
+
+
+def test_action_without_a_reachable_overflow_stays_compiled(load):
+    result = check(load(f"require(self.size < 2)\n{SLIDE}"))
+    assert (result.states.distinct, result.is_interpreted) == (7, False)
+
+
+@pytest.mark.parametrize("write", ["self.log[p].append(0)", "self.log[p] = [2 * len(self.log[p])]"])
+def test_broadcast_may_overflow_before_it_is_pruned(probe, tmp_path, write):
+    """Both nodes get one entry and one message. The second broadcast exceeds a type, but is pruned in every order."""
+    source = f"""
+class M(Model):
+    N = Node(2)
+    Ask = Message(src=N, dst=N)
+    net = Network(Ask, order="fifo", capacity=1, when_full="prune")
+    log = Map(N, Seq(Int(0, 1), 1), init=[])
+
+    @action
+    def tell(self):
+        for p in set(self.N):
+            {write}
+            self.net.send(self.Ask(src=p, dst=p))
+
+    @invariant
+    def even(self):
+        return len(self.net) != 1
+"""
+    result = check(probe.load(source, tmp_path))
+    assert (result.verdict.name, result.states.distinct) == ("holds within bounds", 2)
