@@ -212,6 +212,7 @@ def test_random_loops_have_the_worst_outcome_of_all_orders(probe, tmp_path, seed
         ("fifo", SEND.format(value="self.capped(last)", other="last"), ["symmetric", "compiled"]),
         ("bag", "own = self.term[s]\n" + SEND.format(value="own", other="last"), ["symmetric", "compiled"]),
         ("fifo", SEND.format(value="self.term[p]", other=0), ["deferred"]),
+        ("fifo", "own = self.term[p]\n" + SEND.format(value="own", other=0), ["deferred"]),
         ("bag", "require(self.up[p])\n" + SEND.format(value="self.term[p]", other=0), ["deferred"]),
         ("strict bag", "within(self.up[p])\n" + SEND.format(value=0, other=0), ["deferred"]),
         # Whether an iteration gets past a shared write depends on the others.

@@ -26,7 +26,7 @@ class M(Model):
 
     @invariant
     def counted(self):
-        return self.size == len(self.log){more}
+        return self.size == len(self.log)
 """
 SLIDE = "self.log.append(v)\nif len(self.log) > 2:\n    self.log.pop(0)"
 IN_CPYTHON = "while False:\n    pass\n"
@@ -34,7 +34,7 @@ IN_CPYTHON = "while False:\n    pass\n"
 
 @pytest.fixture
 def load(probe, tmp_path):
-    return lambda body, more="": probe.load(MODEL.format(body=textwrap.indent(body, " " * 8), more=more), tmp_path)()
+    return lambda body: probe.load(MODEL.format(body=textwrap.indent(body, " " * 8)), tmp_path)()
 
 
 @pytest.mark.parametrize("prefix", ["", IN_CPYTHON])
@@ -82,11 +82,30 @@ def test_other_analyses_agree(load):
     assert list(state["log"]) == [1, 1]
 
 
-def test_action_that_runs_as_a_stub_reads_everything_again(load):
-    """A step invariant in CPython makes a memoized stub of each action. Only the rerun reads `size`."""
-    more = "\n\n    @step_invariant\n    def any_step(old, new):\n        return str(new.size) != ''"
-    body = "self.log.append(v)\nif len(self.log) > 2:\n    self.log.pop(self.size - 2)"
-    assert check(load(body, more)).states.distinct == 7
+def test_memoized_step_depends_on_what_its_rerun_reads(probe, tmp_path):
+    """A step invariant in CPython makes a stub of each action. `seen` is free once the log is full: 2 + 4 states."""
+    source = """
+class M(Model):
+    log = Seq(Int(0, 0), 1, init=[])
+    side = Bool(init=False)
+    seen = Bool(init=False)
+
+    @action
+    def flip(self):
+        self.side = not self.side
+
+    @action
+    def slide(self):
+        self.log.append(0)
+        if len(self.log) > 1:
+            self.log.pop(0)
+            self.seen = self.side
+
+    @step_invariant
+    def grows(old, new):
+        return str(len(new.log)) >= str(len(old.log))
+"""
+    assert check(probe.load(source, tmp_path)).states.distinct == 6
 
 
 def test_analyses_of_the_ir_refuse_or_assume(load, tmp_path):
