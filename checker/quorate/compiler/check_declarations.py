@@ -170,7 +170,7 @@ def _initial_value_hint(model: Model, name: str) -> str | None:
         assignment = f"assign self.{name}" if value is None else f"write self.{name} = {value}"
         return f"write init=..., and {assignment} in a method under @init"
     if isinstance(kind, MapType) and isinstance(init, dict | frozendict):
-        if _has_inner_keys(init, kind):
+        if _has_inner_keys(dict(init), kind):
             return f"a dict needs the keys of the outer Map: write init={{key: DICT for key in {kind.key_type.name}}}"
         empty = {SetType: "set()", SeqType: "()", BagType: "()", BoolType: "False", OptionType: "None"}.get(
             type(kind.value_type), "0"

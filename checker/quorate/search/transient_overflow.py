@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable
-from typing import Any, Concatenate
+from typing import Any, cast
 
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.data.errors import Diagnostic, NotCompiledError
@@ -39,13 +39,11 @@ def raise_transient_overflow(model: Model, name: str, state: State) -> None:
     raise error
 
 
-def interpreting_overflows[Subject, **Options, Result](
-    search: Callable[Concatenate[Subject, Options], Result],
-) -> Callable[Concatenate[Subject, Options], Result]:
+def interpreting_overflows[Search: Callable[..., Any]](search: Search) -> Search:
     """Make a search of a model or a build start again, with each action in CPython that has a transient overflow."""
 
     @functools.wraps(search)
-    def repeat(model: Any, *arguments: Any, **options: Any) -> Result:
+    def repeat(model: Any, *arguments: Any, **options: Any) -> Any:
         while True:
             try:
                 return search(model, *arguments, **options)
@@ -53,4 +51,4 @@ def interpreting_overflows[Subject, **Options, Result](
                 build = as_build(model, options.get("cache_dir")).with_overflow(error.action, *error.diagnostics)
                 model = build if isinstance(model, ModelBuild) else build.model
 
-    return repeat
+    return cast("Search", repeat)

@@ -92,7 +92,7 @@ def test_missing_key_is_a_runtime_error():
         ("FARES[1] = 2", "Q503", "declare a state variable"),
         ("SEEN.add(self.n)", "Q503", "declare a state variable"),
         ("self.n = DEEP[1][2]", "Q310", "TABLE[a, b]"),
-        ("fares = FARES", "Q310", "constant collection"),
+        ("fares = FARES", "Q310", "look up single keys"),
         ("self.n = FARES.pop(1)", "Q503", "declare a state variable"),
         ("for one in SEEN: self.n = one", "Q111", "sorted("),
     ],

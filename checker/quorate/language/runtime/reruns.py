@@ -18,7 +18,7 @@ from quorate.language.actions import Action, StepDisabled, StepPruned
 from quorate.language.objects.findings import SharedObjectError
 from quorate.language.runtime.picks import PickedArguments, PickTape, all_tapes, run_on_tape
 from quorate.language.runtime.runtime_errors import fault_from_exception, is_beyond_python
-from quorate.language.state import State
+from quorate.language.state import State, Transition
 from quorate.language.types import ModelFault
 
 type Interpreter = Any
@@ -55,7 +55,7 @@ def overflow_on_values(interpreter: Interpreter, action: Action, state: State) -
         for tape in _tapes(interpreter, action):
             picked = arguments if tape is None else PickedArguments(arguments, tape)
             run = functools.partial(interpreter.run_on_values, action, picked, before)
-            step = run() if tape is None else run_on_tape(tape, run)
+            step: Transition | None = run() if tape is None else run_on_tape(tape, run)
             if step is not None and step.fault is not None and step.fault.kind in OUTSIDE_TYPE:
                 return step.fault
     return None
