@@ -262,6 +262,13 @@ def test_error_behind_a_pruned_send_is_reported_and_replayed(probe, tmp_path):
     assert (result.trace.fault.kind, result.trace.fault.action, result.is_interpreted) == ("range", "tell", False)
 
 
+def test_error_behind_a_pruned_send_is_found_in_a_stub(probe, tmp_path):
+    """A step invariant in CPython makes a stub of each action."""
+    step_invariant = "\n    @step_invariant\n    def any_step(old, new):\n        return str(new.ready) != ''\n"
+    result = check(probe.load(HIDDEN.format(term=2, guard="pass") + step_invariant, tmp_path))
+    assert (result.trace.fault.kind, result.is_interpreted) == ("range", True)
+
+
 def test_bound_behind_a_failed_require_is_no_deadlock(probe, tmp_path):
     """In ascending order the step is disabled, but the other order prunes it. The recheck must agree."""
     text = HIDDEN.format(term=1, guard="require(self.term[p] == 1)").replace("dst=self.N[0]", "dst=self.N[1]")

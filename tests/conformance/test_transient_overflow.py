@@ -9,6 +9,7 @@ import textwrap
 import pytest
 
 from quorate import bounded_check, check, compare, prove, simulate
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import NotCompiledError
 
 pytestmark = [pytest.mark.never_sampled, pytest.mark.slow]
@@ -82,7 +83,7 @@ def test_other_analyses_agree(load):
     assert list(state["log"]) == [1, 1]
 
 
-def test_memoized_step_depends_on_what_its_rerun_reads(probe, tmp_path):
+def test_overflow_in_a_stub_is_legal(probe, tmp_path):
     """A step invariant in CPython makes a stub of each action. `seen` is free once the log is full: 2 + 4 states."""
     source = """
 class M(Model):
@@ -106,6 +107,20 @@ class M(Model):
         return str(len(new.log)) >= str(len(old.log))
 """
     assert check(probe.load(source, tmp_path)).states.distinct == 6
+
+
+@pytest.mark.parametrize(
+    ("change", "states"),
+    [
+        ("self.log.append(pick)\nif len(self.log) > 2:\n    self.log.pop(0)", 7),
+        ("self.log = [pick + 2]\nself.log[0] -= 2", 3),
+    ],
+)
+def test_action_with_a_pick_may_exceed_a_type(load, change, states):
+    model = load(f"pick = max({{0, v}}, key=lambda bit: 0)\n{change}")
+    assert ModelBuild(model).fallback() is None
+    result = check(model)
+    assert (result.verdict.name, result.states.distinct) == ("holds", states)
 
 
 def test_analyses_of_the_ir_refuse_or_assume(load, tmp_path):

@@ -6,7 +6,7 @@ import sys
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
-from typing import TypeGuard
+from typing import Any, TypeGuard
 
 from quorate.compiler import ir
 from quorate.data.reasons.inconclusive import Interrupted, OutOfMemory, StoppedAtViolation
@@ -22,6 +22,7 @@ from quorate.language.types import NodeType
 from quorate.search.bfs import BreadthFirstSearch
 from quorate.search.engine import SearchEngine
 from quorate.search.limits import StopAtLimit, limiting_steps, run_until_stopped
+from quorate.search.symmetry.reduction import NotSymmetric
 
 CAN_BUILD_QUOTIENT = sys.platform != "emscripten"
 """False in a browser, whose substitute for NumPy has only one-dimensional arrays."""
@@ -59,7 +60,9 @@ class TemporalChecker:
         self.peak_bytes = search.memory_bytes
         if search.canonicalizer is not None:
             assert search.symmetry_finder is not None
-            self._find_asymmetric_properties(search.symmetry_finder.system, search.canonicalizer.nodes)
+            self._find_asymmetric_properties(
+                search.symmetry_finder.system, search.canonicalizer.nodes, search.kernel.runs
+            )
         try:
             with limiting_steps(search.limits.max_time, search.interrupted):
                 indices = [index for index in self._undecided if index not in self.unreduced]
@@ -78,15 +81,18 @@ class TemporalChecker:
     def full_graph_uses(self) -> tuple[FullGraphUse, ...]:
         return tuple(FullGraphUse(self.temporal[index].name, cause) for index, cause in sorted(self.unreduced.items()))
 
-    def _find_asymmetric_properties(self, system: ir.System, nodes: tuple[NodeType, ...]) -> None:
+    def _find_asymmetric_properties(self, system: ir.System, nodes: tuple[NodeType, ...], runs: Any) -> None:
         from quorate.search.symmetry.static_check import find_asymmetries
 
+        has_picks = any(action.picks for action in system.actions) or (runs is not None and runs.has_picked)
         for index, (prop, compiled) in enumerate(zip(self.temporal, system.temporal, strict=True)):
             breaks = find_asymmetries(replace(system, actions=(), constraints=(), properties=compiled.conditions))
             if isinstance(prop, Refinement):
                 self.unreduced[index] = "refinement"
             elif any(breaks[node] for node in nodes):
                 self.unreduced[index] = "property"
+            elif has_picks:
+                self.unreduced[index] = "picks"
             elif not CAN_BUILD_QUOTIENT:
                 self.unreduced[index] = "browser"
 
@@ -119,7 +125,11 @@ class TemporalChecker:
             self.peak_bytes = max(self.peak_bytes, search.memory_bytes + liveness.graph.memory_bytes)
             for index in indices:
                 try:
-                    verdict, fairness = liveness.check_property(index)
+                    with search.checking_symmetry():
+                        verdict, fairness = liveness.check_property(index)
+                except NotSymmetric:
+                    self.unreduced[index] = "property"
+                    continue
                 except NeedsFullGraph:
                     self.unreduced[index] = "fairness"
                     continue

@@ -76,6 +76,15 @@ class NativeProgram:
             raise error
         return self.view(result, kinds["return"])
 
+    def abort(self, error: BaseException) -> None:
+        """Unwind the running code as soon as it regains control, and raise the first such error from `call`."""
+        self._error = self._error or error
+        self._heap.is_unwinding = True
+
+    def reference_to(self, address: int) -> int:
+        """Return the reference to an array, which may lie outside the heap."""
+        return (address - self._memory.address) // 8
+
     def cell(self, reference: int, offset: int, kind: Any) -> Any:
         """Return the ctypes integer that holds a value, `offset` bytes into an object."""
         return _CELLS[size_of(kind)].from_address(self._memory.address + 8 * reference + offset)
@@ -101,7 +110,7 @@ class NativeProgram:
         if isinstance(value, NativeObject | NativeSequence):
             return value._reference
         if isinstance(value, ctypes._Pointer):
-            return (ctypes.addressof(value.contents) - self._memory.address) // 8
+            return self.reference_to(ctypes.addressof(value.contents))
         if callable(value):
             return self._callback(value)
         if id(value) not in copies:
@@ -156,8 +165,7 @@ class NativeProgram:
             try:
                 return function(*arguments) or 0
             except BaseException as error:  # noqa: BLE001 - `call` raises it again
-                self._error = error
-                self._heap.is_unwinding = True
+                self.abort(error)
                 return 0
 
         parameters = inspect.signature(function).parameters

@@ -7,20 +7,33 @@ collector finds the sets in a constant and `deepcopy` rebuilds it, so no list na
 from __future__ import annotations
 
 import copy
+import dataclasses
 import enum
+import functools
 import gc
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from types import BuiltinMethodType, FunctionType, GeneratorType, MappingProxyType, MethodWrapperType, ModuleType
+from types import (
+    BuiltinMethodType,
+    FunctionType,
+    GeneratorType,
+    MappingProxyType,
+    MethodWrapperType,
+    ModuleType,
+    NoneType,
+)
 from typing import Any, NamedTuple
 
 from quorate.language.code_analysis.containers import reachable
-from quorate.language.objects.python_sets import as_picking, is_python_set
-from quorate.language.types import ModelFault
+from quorate.language.objects.python_sets import SET_CLASSES, as_picking, is_python_set, picking_class
+from quorate.language.types import ModelFault, NodeValue
+from quorate.language.types.python_classes import cached_by_class
 from quorate.language.types.unordered import ACTIVE_RUN
 
 NAMESPACES = (type, ModuleType, FunctionType, enum.Enum)
 """The objects that are never copied. Code names their attributes, which are constants of their own."""
+ATOM_CLASSES = frozenset({bool, int, NoneType, NodeValue})
 
 
 class _Copy(NamedTuple):
@@ -45,6 +58,27 @@ def copy_constants(constants: list[Any]) -> None:
         for entry in known:
             del _COPIES[id(entry.original)]
     _COPIES.update(_new_copies(objects))
+    for cls in constants:
+        if isinstance(cls, type):
+            _wrap_default_factories(cls)
+
+
+def _wrap_default_factories(cls: type) -> None:
+    """Let the generated `__init__` of a dataclass create sets that pick, since `__post_init__` may read them."""
+    for base in filter(dataclasses.is_dataclass, cls.__mro__):
+        factories = [field.default_factory for field in dataclasses.fields(base) if callable(field.default_factory)]
+        for cell in getattr(vars(base).get("__init__"), "__closure__", None) or ():
+            if any(cell.cell_contents is factory for factory in factories):
+                cell.cell_contents = functools.partial(_default_value, cell.cell_contents)
+
+
+def _default_value(factory: Callable[[], Any]) -> Any:
+    return with_picking_sets(factory())
+
+
+def _is_set_source(value: Any) -> bool:
+    """Return True for a Python set, and for a dict that creates them."""
+    return is_python_set(value) or (isinstance(value, defaultdict) and value.default_factory in (set, frozenset))
 
 
 def copy_of(constant: Any) -> Any:
@@ -55,14 +89,19 @@ def copy_of(constant: Any) -> Any:
 
 def constant(value: Any) -> Any:
     """Return what a step reads in place of an existing object. Raise ModelFault if it would see one order of a set."""
-    if id(value) not in _COPIES and not is_python_set(value):
+    # This is the most frequent hook, so it makes no call for a value that is no set.
+    if id(value) not in _COPIES and not (issubclass(type(value), SET_CLASSES) and is_python_set(value)):
         return value
     return value if ACTIVE_RUN.get() is None else _required(value, _COPIES)
 
 
 def created(value: Any) -> Any:
     """Return what a step gets in place of the result of Python's own code, which may be a new set."""
+    if type(value) in ATOM_CLASSES:
+        return value
     is_new_set = is_python_set(value) and id(value) not in _COPIES and ACTIVE_RUN.get() is not None
+    if is_new_set and type(value) in SET_CLASSES:
+        return picking_class(value.__class__)(value)
     return as_picking(value) if is_new_set else constant(value)
 
 
@@ -82,11 +121,11 @@ def _required(value: Any, copies: dict[int, _Copy]) -> Any:
 
 def _new_copies(objects: list[Any]) -> dict[int, _Copy]:
     """Copy each of the objects that reaches a set, and has no copy yet. The copies share all other parts."""
-    if not any(map(is_python_set, objects)):
+    if not any(map(_is_set_source, objects)):
         return {}
     reached = [reachable([item], _parts) for item in objects if id(item) not in _COPIES]
     # An object reaches more than its parts do, so they precede it.
-    holders = [parts[0] for parts in sorted(reached, key=len) if any(map(is_python_set, parts))]
+    holders = [parts[0] for parts in sorted(reached, key=len) if any(map(_is_set_source, parts))]
     memo = {id(item): copy_of(item) for item in objects}
     for holder in holders:
         del memo[id(holder)]
@@ -100,7 +139,7 @@ def _new_copies(objects: list[Any]) -> dict[int, _Copy]:
     copies = {}
     for holder in holders:
         copied = memo.get(id(holder), holder)
-        has_failed = any(map(is_python_set, reachable([copied], _parts)))
+        has_failed = any(map(_is_set_source, reachable([copied], _parts)))
         copies[id(holder)] = _Copy(holder, _parts(holder), None if has_failed else copied)
     return copies
 
@@ -112,6 +151,8 @@ def _copy(holder: Any, convert: Callable[[Any], Any]) -> Any:
             set.__init__(convert(holder), as_picking(holder, convert))
         case frozenset():
             return as_picking(holder, convert)
+        case defaultdict() if _is_set_source(holder):
+            convert(holder).default_factory = picking_class(holder.default_factory)
         case MappingProxyType():
             return MappingProxyType(*map(convert, _parts(holder)))
         case BuiltinMethodType() | MethodWrapperType():
@@ -120,5 +161,10 @@ def _copy(holder: Any, convert: Callable[[Any], Any]) -> Any:
 
 
 def _parts(value: Any) -> list[Any]:
+    return [] if _is_opaque(value) else gc.get_referents(value)
+
+
+@cached_by_class
+def _is_opaque(value: Any) -> bool:
     is_own = type(value).__module__.startswith("quorate.") or hasattr(type(value), "_declaring_classes")
-    return [] if is_own or isinstance(value, (*NAMESPACES, GeneratorType)) else gc.get_referents(value)
+    return is_own or isinstance(value, (*NAMESPACES, GeneratorType))

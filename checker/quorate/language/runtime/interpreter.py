@@ -66,6 +66,8 @@ class Interpreter:
         self.model = model
         self.meta = model._meta
         self.variables = self.meta.variables
+        self.object_types: dict[str, Any] = {}
+        """The named types that steps on plain objects have read, as they see them."""
 
     # -- views: copies of the model that are bound to a state, as `self` in an action or `m` in a property
 
@@ -436,14 +438,16 @@ class Interpreter:
         if call is None and not self.may_pick(action):
             run_compiled_action(self, action, view, arguments)
             return
-        call = call or self.call
         bound = self.meta.late_bound
         if bound is None or action.kind != "action" or not bound.is_transient(view._before):
-            call(action, view, arguments)
-            return
-        vars(view)["_before_send"] = bound.prune
-        call(action, view, arguments)
-        bound.prune()
+            (call or self.call)(action, view, arguments)
+        else:
+            self.run_postponed(action, view, arguments, call)
+
+    def run_postponed(self, action: Action, view: Any, arguments: Mapping[str, Any], call: Call | None = None) -> None:
+        vars(view)["_before_send"] = self.meta.late_bound.prune
+        (call or self.call)(action, view, arguments)
+        self.meta.late_bound.prune()
 
     def call(
         self, action: Action, view: Any, arguments: Mapping[str, Any], body: Callable[..., Any] | None = None

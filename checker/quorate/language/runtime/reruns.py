@@ -23,8 +23,6 @@ from quorate.language.types import ModelFault
 
 type Interpreter = Any
 """The class of `interpreter.py`, which imports this module."""
-OUTSIDE_TYPE = ("capacity", "range", "none")
-"""The kinds of error for a value that does not fit its type."""
 DEFERRING_BODIES: WeakSet[Callable[..., Any]] = WeakSet()
 """The methods of the actions whose guards the compiler has deferred, in some instance. A needless rerun is harmless."""
 
@@ -56,9 +54,13 @@ def overflow_on_values(interpreter: Interpreter, action: Action, state: State) -
             picked = arguments if tape is None else PickedArguments(arguments, tape)
             run = functools.partial(interpreter.run_on_values, action, picked, before)
             step: Transition | None = run() if tape is None else run_on_tape(tape, run)
-            if step is not None and step.fault is not None and step.fault.kind in OUTSIDE_TYPE:
+            if step is not None and is_outside_type(step):
                 return step.fault
     return None
+
+
+def is_outside_type(step: Transition | None) -> bool:
+    return step is not None and step.fault is not None and step.fault.kind in ("capacity", "range", "none")
 
 
 def _tapes(interpreter: Interpreter, action: Action) -> Iterable[PickTape | None]:

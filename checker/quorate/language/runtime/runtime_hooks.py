@@ -19,6 +19,7 @@ from types import (
     MethodDescriptorType,
     MethodType,
     MethodWrapperType,
+    ModuleType,
     SimpleNamespace,
     WrapperDescriptorType,
 )
@@ -27,17 +28,18 @@ from typing import Any, NewType
 from quorate.host.step_polling import tick
 from quorate.language.objects import containers
 from quorate.language.objects.builders import Entries
+from quorate.language.objects.constant_sets import ATOM_CLASSES, with_picking_sets
 from quorate.language.objects.constant_sets import constant as constant
 from quorate.language.objects.constant_sets import created as created
-from quorate.language.objects.constant_sets import with_picking_sets
 from quorate.language.objects.declared_types import object_type
+from quorate.language.objects.lazy_objects import KEY_METHODS, build_parts
 from quorate.language.objects.python_sets import AnyOrderSet, PickingSet, as_picking, picking_class
 from quorate.language.objects.sharing import ACTIVE_HISTORY
 from quorate.language.objects.sharing import before_write as before_write
 from quorate.language.placeholders import values
 from quorate.language.python_types import enum_classes
 from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
-from quorate.language.runtime.reflection import call_reflective, is_reflective, reject_attribute_fields
+from quorate.language.runtime.reflection import call_reflective, is_raw_lookup, is_reflective, reject_attribute_fields
 from quorate.language.runtime.set_order import (
     UnorderedMessages,
     ascending,
@@ -49,12 +51,20 @@ from quorate.language.runtime.set_order import (
 )
 from quorate.language.runtime.set_order import comparands as comparands
 from quorate.language.runtime.set_order import quantify as quantify
+from quorate.language.runtime.set_order import set_elements as set_elements
 from quorate.language.type_forms.aliases import running_model, running_state
 from quorate.language.types import Compound, ModelFault, NodeValue, RecordValue, SeqValue, SetValue
 from quorate.language.types.networks import ComparableNetwork
-from quorate.language.types.python_classes import CmpKey, is_data_class, is_mutable_class
+from quorate.language.types.python_classes import (
+    CACHED_CLASSES,
+    CmpKey,
+    cached_by_class,
+    is_data_class,
+    is_data_object,
+    is_mutable_class,
+)
 from quorate.language.types.record_objects import RecordObject
-from quorate.language.types.records import as_pattern_class
+from quorate.language.types.records import RecordProxyMeta, as_pattern_class
 from quorate.language.types.unordered import Comprehension, members
 from quorate.language.types.unordered import without_picks as without_picks
 from quorate.language.types.value_kinds import kind_of
@@ -68,6 +78,9 @@ def dereference(value: Any, name: str) -> Any:
     """Return the present value of the object that the reference `name` holds."""
     if isinstance(value, Compound):
         return value._dereference(name)
+    if ACTIVE_HISTORY.get() is not None:
+        # The step runs on objects, whose names are Python's own.
+        return value
     if is_mutable_class(type(value)) and (state := running_state()) is not None:
         # Once a new object is stored, its name refers to the object in the state.
         for store in state.stores:
@@ -124,6 +137,7 @@ LOOPING_FUNCTIONS = (
     *(Counter, defaultdict, deque, functools.reduce, math.fsum, math.prod, operator.call, operator.indexOf),
 )
 """The functions that may loop for long, or call an argument. So may those of the following modules and names."""
+_LOOPING_IDS = frozenset(map(id, LOOPING_FUNCTIONS))
 LOOPING_MODULES = ("itertools", "heapq", "_heapq", "_bisect", "statistics")
 LOOPING_METHODS = ("extend", "extendleft", "from_iterable", "fromkeys", "join", "sort", "update")
 
@@ -132,6 +146,26 @@ def callee(function: Any) -> Any:
     """Return a function that acts like `function`, except that it can be stopped, that the sets which it creates pick
     their order, and that it sees each value of the state as the Python object that it stands for."""
     function = constant(tick(function))
+    kind = type(function)
+    # The frequent kinds of function skip the tests that cannot apply to them.
+    if kind is FunctionType or kind is MethodType:
+        owner = before_write(function.__self__) if kind is MethodType else None
+        is_looping = getattr(function, "__module__", None) in LOOPING_MODULES
+        if not is_looping and not _has_hooked_methods(owner) and not is_raw_lookup(function):
+            return function
+    if kind is type or (kind is BuiltinFunctionType and type(function.__self__) is ModuleType):
+        return _cached_substitute(function)
+    if (kind is MethodType or kind is BuiltinFunctionType) and not is_raw_lookup(function):
+        return _method_or_function(function)
+    return function if issubclass(kind, RecordProxyMeta) else _substitute(function)
+
+
+@cached_by_class
+def _has_hooked_methods(owner: Any) -> bool:
+    return isinstance(owner, Set | string.Formatter | str | UserString | ComparableNetwork)
+
+
+def _substitute(function: Any) -> Any:
     if function is any or function is all:
         return functools.partial(_test_elements, function)
     if type(function) in (CmpKey, NewType):
@@ -168,15 +202,24 @@ def callee(function: Any) -> Any:
     return _method_or_function(function)
 
 
+_cached_substitute = functools.lru_cache(CACHED_CLASSES)(_substitute)
+"""The substitute of a class or a built-in function, which depends on nothing else."""
+
+
 def _method_or_function(function: Any) -> Any:
     owner = before_write(getattr(function, "__self__", None))
     name = getattr(function, "__name__", None)
-    is_native = isinstance(function, BuiltinFunctionType | MethodWrapperType)
+    is_native = isinstance(function, (BuiltinFunctionType, MethodWrapperType))
+    if is_native and name not in KEY_METHODS:
+        # This may be `dict.get(entries, key)`, which bypasses the subclass.
+        build_parts(owner)
     if isinstance(owner, set) and name == "pop":
         return functools.partial(pop, owner)
     if isinstance(owner, PickingSet) and is_native and name in ("__iter__", "__repr__"):
         # This is `set.__iter__(group)`, which bypasses the subclass.
         return functools.partial(getattr(PickingSet, name), owner)
+    if isinstance(owner, MappingView) and name == "isdisjoint":
+        return lambda other: function(members(other))
     if isinstance(owner, Set):
         return lambda *arguments, **keywords: created(function(*map(_polled, before_change(arguments)), **keywords))
     if isinstance(owner, string.Formatter):
@@ -186,7 +229,7 @@ def _method_or_function(function: Any) -> Any:
     if isinstance(owner, ComparableNetwork) and name == "of" and is_unordered(owner):
         return lambda kind: UnorderedMessages(without_picks(function, kind))
     if (
-        any(function is looping for looping in LOOPING_FUNCTIONS)
+        id(function) in _LOOPING_IDS
         or getattr(function, "__module__", None) in LOOPING_MODULES
         or (is_native and name in LOOPING_METHODS)
     ):
@@ -220,6 +263,8 @@ def _call_looping(function: Callable[..., Any], /, *arguments: Any, **keywords: 
 
 def operate(name: str, left: Any, right: Any) -> Any:
     """Evaluate an operator that sets have."""
+    if type(left) is type(right) is int:
+        return getattr(operator, name)(left, right)
     if isinstance(right if isinstance(left, PickingSet) else left, MappingView) and isinstance(right, Set):
         # The view would iterate over the set, although the result does not depend on its order.
         return created(without_picks(getattr(operator, name), left, right))
@@ -238,10 +283,14 @@ def augment(target: Any, operand: Any, name: str) -> Any:
 def in_place_operand(target: Any, operand: Any) -> Any:
     """Return the right side of an augmented assignment, in a form that changes a list or a set in place, as the
     corresponding Python collection would."""
-    before_write(target)
+    if type(before_write(target)) is int:
+        return operand
     if type(target) is list and isinstance(operand, containers.PlainList):
         # Python would prefer the operand's `__radd__`, which returns a new list.
         return list(operand)
+    if isinstance(target, MappingView) and isinstance(operand, Set):
+        # The view would iterate over the set, although the result does not depend on its order.
+        return set(members(operand))
     if isinstance(target, list | deque):
         return list(operand) if isinstance(operand, SeqValue) else _polled(operand)
     return operand.copy() if isinstance(target, set) and isinstance(operand, SetValue) else operand
@@ -254,7 +303,7 @@ def before_change(operand: Any) -> Any:
     """Return the operand of an operation that may change a set, and with that its order."""
     if (run := ACTIVE_RUN.get()) is not None:
         run.forget_changed_sets()
-    if isinstance(operand, Set) and (history := ACTIVE_HISTORY.get()) is not None:
+    if type(operand) is not tuple and isinstance(operand, Set) and (history := ACTIVE_HISTORY.get()) is not None:
         # The left side of `-=` or `|=` is not known here.
         history.changed_cells()
     return operand
@@ -288,6 +337,8 @@ def _type_of(value: Any, /) -> Any:
         raise _collection_class_fault()
     if isinstance(value, RecordObject):
         return object_type(value._type)
+    if is_data_object(value):
+        return value.__class__
     return value.python_type if isinstance(value, (*CONTAINERS, PickingSet)) else type(value)
 
 
@@ -311,13 +362,15 @@ def _collection_class_fault() -> ModelFault:
 
 
 def _test_elements(quantifier: Callable[[Any], bool], items: Any, /) -> bool:
-    if isinstance(items, Mapping | ItemsView):
+    if type(items) is not GeneratorType and isinstance(items, Mapping | ItemsView):
         raise ModelFault("type", f"{quantifier.__name__} over a map tests its keys: write .values()")
     return quantifier(map(claim, _polled(ascending(items))))
 
 
 def condition(value: Any) -> Any:
     """Return a value that is tested for truth. Raise ModelFault for one that is true regardless of the state."""
+    if type(value) in ATOM_CLASSES:
+        return value
     if isinstance(value, FunctionType | MethodType):
         raise ModelFault("type", f"{value.__name__} is a function, so it is always true: call it")
     if isinstance(value, Iterator):
@@ -329,6 +382,8 @@ def condition(value: Any) -> Any:
 
 def claim(value: Any) -> Any:
     """Like `condition`, for a value that must be true. Only a branch or a loop may test a message or a work list."""
+    if type(value) is bool:
+        return value
     if type(value) is str and value:
         raise ModelFault("type", f"the string {value!r} is always true: use a boolean")
     if type(value) in (list, set, AnyOrderSet) and set(map(type, members(value))) == {bool}:
@@ -338,6 +393,8 @@ def claim(value: Any) -> Any:
 
 def equal(left: Any, right: Any) -> Any:
     """Evaluate `left == right`. Raise ModelFault if the values are of kinds that are never equal."""
+    if type(left) is type(right) is not tuple and (type(left) is not NodeValue or left._type is right._type):
+        return left == right
     if _are_unrelated(left, right):
         has_iterator = isinstance(left, Iterator) or isinstance(right, Iterator)
         advice = "pass the iterator to set or list first" if has_iterator else "they are never equal"
@@ -359,8 +416,13 @@ def _is_misspelled(text: str, kind: Any) -> bool:
         return False
     # Until the step ends, a field keeps the member of another Literal that was assigned to it.
     model = running_model()
-    others = [] if model is None else [set(other) for other in enum_classes(type(model))]  # type: ignore[call-overload]
+    others = [] if model is None else _enum_members(model.__class__)
     return not any(text in members and not members.isdisjoint(kind) for members in others)
+
+
+@functools.lru_cache(maxsize=64)
+def _enum_members(model: Any) -> list[set[Any]]:
+    return [set(kind) for kind in enum_classes(model)]  # type: ignore[call-overload]
 
 
 def subject(value: Any, *patterns: Any) -> Any:
@@ -381,7 +443,7 @@ def contained(item: Any, container: Any) -> bool:
             equal(item, text)
     if operator.contains(container if type(container) is range else _polled(container), item):
         return True
-    is_collection = isinstance(container, Set | Mapping | list | tuple | SeqValue)
+    is_collection = isinstance(container, (set, list, tuple, Set, Mapping, SeqValue))
     if is_collection and len(container) and all(_are_unrelated(item, element) for element in members(container)):
         elements = kind_of(next(iter(ascending(container))))
         raise ModelFault("type", f"{kind_of(item)} is never in a collection whose elements are each {elements}")
@@ -390,6 +452,8 @@ def contained(item: Any, container: Any) -> bool:
 
 def identical(left: Any, right: Any) -> bool:
     """Evaluate `left is right`. Two values that were read from the state are never the same Python object."""
+    if right is None:
+        return left is None
     if not isinstance(left, Compound | NodeValue) or not isinstance(right, Compound | NodeValue):
         if isinstance(left, enum.Enum) or isinstance(right, enum.Enum):
             equal(left, right)

@@ -40,8 +40,15 @@ class CoveringEngine(SideEngine):
             return None
         space = self.run.search
         leader = self.exact.search
-        with self._sharing_limits(space):
-            is_finished = space.advance()
+        try:
+            with self._sharing_limits(space):
+                is_finished = space.advance()
+        except LoadError, UsageError:
+            # Covering also runs code in states that no run reaches. The exact search reports any real mistake.
+            is_finished = None
+        if is_finished is None or not (is_finished or space.plan.channels):
+            self.close()
+            return None
         # The count starts again if the messages outgrow their bitsets.
         self.work += PER_COVERING_UNIT * max(1, space.work - self._counted_work)
         self._counted_work = space.work
@@ -76,8 +83,8 @@ class CoveringEngine(SideEngine):
         failures the exact search reports."""
         exact = self.exact
         try:
-            run = CoverRun(*self._subject(), replace(exact.options, on_progress=None))
-        except LoadError:
+            run = CoverRun(*self._subject(), replace(exact.options, on_progress=None), beside=exact.kernel)
+        except LoadError, UsageError:
             return None
         if run.initial.violations:
             run.search.close()
