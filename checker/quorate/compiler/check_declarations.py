@@ -13,6 +13,7 @@ from quorate.compiler.ir_walk import write_set
 from quorate.compiler.redeclared_types import resized_type_errors, stale_receiver_errors
 from quorate.compiler.source import SourceFunction
 from quorate.data.errors import Diagnostic, Span, did_you_mean
+from quorate.host.frozen_dict import frozendict
 from quorate.language.actions import Action
 from quorate.language.code_analysis.call_graph import definition_tree
 from quorate.language.construction.initial_value_hints import suggest_init
@@ -168,8 +169,8 @@ def _initial_value_hint(model: Model, name: str) -> str | None:
         value = _map_comprehension(init, kind)
         assignment = f"assign self.{name}" if value is None else f"write self.{name} = {value}"
         return f"write init=..., and {assignment} in a method under @init"
-    if isinstance(kind, MapType) and isinstance(init, dict):
-        if _has_inner_keys(init, kind):
+    if isinstance(kind, MapType) and isinstance(init, dict | frozendict):
+        if _has_inner_keys(dict(init), kind):
             return f"a dict needs the keys of the outer Map: write init={{key: DICT for key in {kind.key_type.name}}}"
         empty = {SetType: "set()", SeqType: "()", BagType: "()", BoolType: "False", OptionType: "None"}.get(
             type(kind.value_type), "0"

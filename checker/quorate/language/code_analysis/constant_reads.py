@@ -22,6 +22,7 @@ from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from quorate.data.errors import Diagnostic, Span
+from quorate.host.frozen_dict import frozendict
 from quorate.language.code_analysis.parameter_tests import SilentTests
 from quorate.language.node_declarations import Node
 from quorate.language.source.locations import find_class_def, is_library_module, is_library_path, node_span
@@ -460,7 +461,7 @@ def _has_number(value: Any) -> bool:
         if id(item) in visited:
             continue
         visited[id(item)] = item
-        if isinstance(item, dict):
+        if isinstance(item, dict | frozendict):
             pending += [*item, *item.values()]
         elif isinstance(item, tuple | list | set | frozenset):
             pending += item
@@ -473,4 +474,4 @@ def _has_number(value: Any) -> bool:
 
 def _is_quantity(value: Any) -> bool:
     """Return True for a value from which a count can be computed: a number, or a collection through its length."""
-    return _has_number(value) or isinstance(value, tuple | list | set | frozenset | dict | enum.EnumMeta)
+    return _has_number(value) or isinstance(value, tuple | list | set | frozenset | dict | frozendict | enum.EnumMeta)

@@ -20,6 +20,7 @@ from types import FunctionType, MethodType
 from typing import Any
 
 from quorate.data.errors import Diagnostic
+from quorate.host.frozen_dict import frozendict
 from quorate.language.code_analysis.call_graph import definition_tree, is_library_function
 from quorate.language.declarations import RecordConstant
 from quorate.language.params import Bound, Expression, Param, untestable_error
@@ -351,7 +352,7 @@ def _identity(value: Any) -> object:
     """Return a key that is equal for two values only if the analysis cannot distinguish them."""
     if type(value) in (tuple, list):
         return type(value), *map(_identity, value)
-    if type(value) is dict:
+    if type(value) in (dict, frozendict):
         return dict, _identity(list(value.items()))
     is_blank = type(value) is object or (type(value) is set and not value)
     return (type(value),) if is_blank else id(value)

@@ -15,6 +15,7 @@ from types import FunctionType
 from typing import Any
 
 from quorate.data.errors import Diagnostic
+from quorate.host.frozen_dict import frozendict
 from quorate.language.actions import ActionDeclaration
 from quorate.language.code_analysis.overrides import LIST_ATTRIBUTES
 from quorate.language.construction.metadata import lookup_attribute
@@ -290,7 +291,7 @@ def _structure(value: Any) -> Any:
             return _structure((value.body, value.arguments, value.fair, value.durable))
         case Declaration() | Expression() | ActionDeclaration() | RecordConstant() | NodeConstant():
             return type(value), _structure(vars(value))
-        case dict():
+        case dict() | frozendict():
             return [(_structure(key), _structure(item)) for key, item in value.items()]
         case list() | tuple():
             return [_structure(item) for item in value]

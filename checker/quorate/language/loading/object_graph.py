@@ -32,6 +32,7 @@ from typing import Any
 
 from quorate.data.errors import Span
 from quorate.host.digest import digest
+from quorate.host.frozen_dict import frozendict
 from quorate.host.question import UndescribableError
 from quorate.language.code_analysis.call_graph import is_library_function
 from quorate.language.code_analysis.members import member_functions
@@ -193,7 +194,7 @@ def _method_labels(classes: list[type]) -> dict[int, Label]:
 
 def _data_parts(value: Any) -> tuple[Any, ...]:
     kind = type(value)
-    if kind in (dict, MappingProxyType):
+    if kind in (dict, frozendict, MappingProxyType):
         return tuple(value.items())
     if kind in (list, set):
         return (frozenset(value),) if kind is set else tuple(value)

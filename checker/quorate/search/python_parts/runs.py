@@ -25,6 +25,7 @@ from quorate.language.actions import StepDisabled, StepPruned
 from quorate.language.late_messages import guard_span
 from quorate.language.model import Model
 from quorate.language.runtime.picks import PickedArguments, all_tapes
+from quorate.language.runtime.reruns import DEFERRING_BODIES
 from quorate.language.state import State, Transition
 from quorate.language.types import NetworkType
 from quorate.language.types.networks import SparseSetType
@@ -246,6 +247,9 @@ class StepRunner:
                 outcome = Outcome(Ending.TAKEN, *view._working.writes())
             updates = view._working.updates.pending
             if outcome.ending != Ending.TAKEN:
+                if self.action.body in DEFERRING_BODIES and not self.runs.lazy.may_pick(self.action):
+                    # Another order of a set may end worse, and only the plain interpreter tries those.
+                    raise NeedsWholeState
                 updates = [update for update in updates if update.variable in self.runs.bounded_networks]
             outcomes[outcome._replace(updates=in_canonical_order(updates, self.runs.bounded_networks))] = None
         return self._result_of(outcomes)
