@@ -131,11 +131,13 @@ class Runs:
                 result = runner.run_lazily(key, reads)
                 # Only the plain interpreter can tell a runtime error from a limit of the lazy one.
                 if not _fails(result) or _fails(runner.run_plainly(key)):
-                    return self._remember(table, key, Run(tuple(reads), result))
+                    run = Run(tuple(reads), result)
+                    self._remember(table, key, run)
+                    return run
         everything = (1 << self.state_bits + 64 * self.input_words(table, self.layout)) - 1
         return Run((everything,), runner.run_plainly(key), is_reusable=False)
 
-    def _remember(self, table: int, key: int, run: Run) -> Run:
+    def _remember(self, table: int, key: int, run: Run) -> None:
         """Raise LoadError if an earlier run has read other cells after the same values."""
         if len(self.remembered) == MAX_RUNS:
             self._trees.clear()
@@ -149,7 +151,6 @@ class Runs:
             children, bits = node[1], key & mask
         if children.setdefault(bits, run) is not run:
             raise impurity_error(self.name_of(table))
-        return run
 
     def _decode(self, packed: int) -> State:
         return self.codec.decode(split_words(packed, self.layout.words), self.model._meta.variables)
