@@ -199,3 +199,10 @@ def ascending_sets():
             patch.setattr(module, "is_unordered", is_python_set)
         patch.setattr(bodies, "is_unordered", lambda domain: False)
         yield
+
+
+@pytest.fixture
+def slow_python(monkeypatch):
+    """Let any time in CPython count as enough for the note Q911."""
+    monkeypatch.setattr("quorate.data.results.MIN_NOTED_SECONDS", 1e-9)
+    monkeypatch.setattr("quorate.data.results.MIN_NOTED_SHARE", 0)

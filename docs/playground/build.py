@@ -11,6 +11,7 @@ import inspect
 import shutil
 import sys
 import tarfile
+import zipfile
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
@@ -21,6 +22,8 @@ from quorate_reports.html.jinja_env import palette_css
 
 HERE = Path(__file__).parent
 RUNTIME = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip", "pyodide-lock.json")
+TERMINAL_TOOLS = ("_pyrepl/", "doctest.py", "pdb.py", "pydoc.py")
+"""The parts of the standard library that are omitted, since a page has no terminal."""
 OWN = ("quorate", "quorate_invariants", "quorate_models", "quorate_reports")
 NEEDED = ("jinja2", "markupsafe")
 """Pure-Python dependencies that are bundled."""
@@ -33,7 +36,7 @@ LEFT_OUT = (
     *(f"jinja2/{name}.py" for name in ("constants", "ext", "meta", "nativetypes", "sandbox")),
     "quorate/compiler/diagnostics/errors_page.py",
     # Only native code compacts states, follows chains and runs the covering search.
-    *("quorate/codegen/native", "quorate/search/cover"),
+    "quorate/search/cover",
     *(f"quorate_models/{name}" for name in ("raft_paper", "paxos_paper", "gossip_paper", "earlier_texts")),
     "quorate/analyses/cover/",
     *(f"quorate/analyses/check/{name}" for name in ("auto/", "delivery.py", "size_advice.py")),
@@ -84,6 +87,8 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
             # Many web hosts have no MIME type for .mjs, and browsers refuse to load a module without one.
             text = (pyodide / name).read_text(encoding="utf-8").replace(".mjs", ".js")
             (site / "pyodide" / name.replace(".mjs", ".js")).write_text(text, encoding="utf-8")
+        elif name.endswith(".zip"):
+            _copy_standard_library(pyodide / name, site / "pyodide" / name)
         else:
             shutil.copy(pyodide / name, site / "pyodide")
     packages = [*map(_folder, (*OWN, *NEEDED)), HERE / "numpy"]
@@ -100,6 +105,13 @@ def main(pyodide: Path, compiled: Path, site: Path) -> None:
     (site / "models").mkdir()
     for name in STARTERS:
         (site / "models" / f"{name}.py").write_bytes(read_starter(name))
+
+
+def _copy_standard_library(source: Path, target: Path) -> None:
+    with zipfile.ZipFile(source) as whole, zipfile.ZipFile(target, "w") as reduced:
+        for entry in whole.infolist():
+            if not entry.filename.startswith(TERMINAL_TOOLS):
+                reduced.writestr(entry, whole.read(entry), compresslevel=9)
 
 
 def _needs_z3(file: Path, checker: Path) -> bool:

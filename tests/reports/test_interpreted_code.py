@@ -64,19 +64,13 @@ def lock(tmp_path, monkeypatch):
     Path("lock.py").write_text(LOCK)
 
 
-@pytest.fixture
-def _any_time_is_long(monkeypatch):
-    monkeypatch.setattr("quorate.data.results.MIN_NOTED_SECONDS", 1e-9)
-    monkeypatch.setattr("quorate.data.results.MIN_NOTED_SHARE", 0)
-
-
 def test_a_quick_check_names_the_line_only_in_json(quorate):
     run = quorate("check", "lock.py")
     assert "CPython" not in run.out + run.err
     assert NOTE in quorate("check", "lock.py", "--format", "json").out
 
 
-@pytest.mark.usefixtures("_any_time_is_long")
+@pytest.mark.usefixtures("slow_python")
 @pytest.mark.parametrize(("value", "code"), [("true", Exit.HOLDS), ("false", Exit.SAFETY)])
 def test_a_slow_check_names_the_line(quorate, value, code):
     run = quorate("check", "lock.py", "-p", f"is_fixed={value}")
@@ -85,7 +79,7 @@ def test_a_slow_check_names_the_line(quorate, value, code):
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("_any_time_is_long")
+@pytest.mark.usefixtures("slow_python")
 @pytest.mark.parametrize(
     "words", [["--format", "json"], ["--format", "junit"], ["--format", "github"], ["--quiet"], ["-p", "Client=1,2"]]
 )
@@ -94,7 +88,7 @@ def test_every_report_keeps_the_note(quorate, words):
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("_any_time_is_long")
+@pytest.mark.usefixtures("slow_python")
 def test_the_html_report_keeps_the_note(quorate):
     quorate("check", "lock.py", "--report", "report.html")
     assert NOTE in Path("report.html").read_text()
@@ -127,7 +121,7 @@ def test_mutate_edits_references_and_the_methods_of_a_dataclass(quorate):
 
 @pytest.mark.slow
 @pytest.mark.never_sampled
-@pytest.mark.usefixtures("_any_time_is_long")
+@pytest.mark.usefixtures("slow_python")
 def test_a_suite_keeps_the_note_and_is_undecided_without_its_proof(quorate):
     Path("quorate.toml").write_text(SUITE)
     assert quorate("test", "--update").code == Exit.HOLDS

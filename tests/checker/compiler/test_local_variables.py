@@ -91,6 +91,7 @@ def test_a_read_is_left_to_cpython_if_an_alias_would_give_another_value(diagnost
     assert [item.code for item in diagnostics(body)] == ["Q509"] * is_stale
 
 
+@pytest.mark.usefixtures("slow_python")
 def test_a_passing_check_shows_the_note_with_both_lines(diagnostics, quorate, tmp_path):
     diagnostics("me = self.peer[n]\nself.peer[n].term = 1\nself.x = me.term")
     output = " ".join(quorate("check", tmp_path / "m.py", "--no-z3").out.split())

@@ -56,6 +56,7 @@ def write(tmp_path, monkeypatch):
         "simulate m.py --walks 5",
     ],
 )
+@pytest.mark.usefixtures("slow_python")
 def test_every_report_of_a_search_has_the_note(write, quorate, command):
     write(SNAPSHOT)
     outcome = quorate(*command.split())

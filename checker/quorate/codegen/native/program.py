@@ -26,11 +26,13 @@ _CELLS = {4: ctypes.c_uint32, 8: WORD}
 class NativeProgram:
     """The machine code of some `entry_points`, and its heap. `on_growth` may raise to refuse further bytes."""
 
-    def __init__(self, entry_points: Sequence[Callable[..., Any]], cache_dir: Path | None) -> None:
+    def __init__(
+        self, entry_points: Sequence[Callable[..., Any]], cache_dir: Path | None, max_bytes: int = MAX_HEAP_BYTES
+    ) -> None:
         self._entry_points = tuple(entry_points)
         source = ModuleSource(_translate, self._entry_points)
         self._compile = functools.partial(compile_module, source, cache_dir, unroll=False)
-        self._memory = _reserve_heap()
+        self._memory = _reserve_heap(max_bytes)
         self._load(quick=True)
         self.on_growth: Callable[[int], None] = lambda size: None
         self.memory_bytes = 8 * CHUNK_WORDS
@@ -50,7 +52,7 @@ class NativeProgram:
             source: self.code.function(source.__qualname__, WORD, [WORD] * source.__code__.co_argcount)
             for source in self._entry_points
         }
-        WORD.from_address(self.code.function("base", WORD, [])()).value = self._memory.address
+        WORD.from_address(self.code.function("base", ctypes.c_void_p, [])()).value = self._memory.address
 
     def optimize(self) -> None:
         """Replace the code by an optimized version that continues on the same heap. No call may be running."""
@@ -213,8 +215,8 @@ class NativeSequence(Sequence[Any]):
         return self._view(items[positions]) if isinstance(positions, int) else [self._view(items[n]) for n in positions]
 
 
-def _reserve_heap() -> ReservedMemory:
-    size = min(MAX_HEAP_BYTES, reservable_memory())
+def _reserve_heap(max_bytes: int) -> ReservedMemory:
+    size = min(max_bytes, reservable_memory())
     while True:
         try:
             # Most searches are small, and a huge page is cleared as a whole.

@@ -20,13 +20,16 @@ from quorate.codegen.packing.layout import state_layout, word_count
 from quorate.compiler import ir
 from quorate.compiler.stubs import InterpretedAction
 from quorate.data.errors import LoadError
+from quorate.host.memory import reservable_memory
 from quorate.language.runtime.picks import FEWER_PICKS
 from quorate.search.python_parts.runs import Outcome, Run, Runs, impurity_error
 from quorate.search.python_parts.tries import LEVEL_WORDS, Node, Tries
 from quorate.search.python_parts.unread_network import NetworkUpdate
 
-MAX_TABLE_BYTES = 1 << 28
+MAX_TABLE_BYTES = min(1 << 28, reservable_memory() // 32)
 """The size at which the tables are emptied."""
+HEAP_BYTES = 4 * MAX_TABLE_BYTES
+"""They can grow further during one call."""
 RUNS_PER_CALL = 128
 """The number of runs in CPython after which an expansion returns, so that the search can check its limits."""
 
@@ -59,7 +62,7 @@ class Tables:
         """Empty the tables. No linked code may be running."""
         if self._program is not None:
             self._program.close()
-        self._program = program = NativeProgram([Tries.find, Tries.insert], self._cache_dir)
+        self._program = program = NativeProgram([Tries.find, Tries.insert], self._cache_dir, HEAP_BYTES)
         roots = [Node() for _ in self.runs.parts]
         self._tries = program.copy(Tries(roots, self._layout.words, program.reference_to(0), self._on_miss))
         self._addresses: dict[tuple[int, tuple[Outcome, ...]], int] = {}

@@ -8,6 +8,8 @@ from enum import IntEnum
 from quorate.codegen.llvm.module import I1, I8, I16, I32, I64, POINTER
 
 TYPE_BITS = {I1: 1, I8: 8, I16: 16, I32: 32, I64: 64, POINTER: 32}
+MAX_INDIRECT_ARGUMENTS = 7
+"""A function that is called by its address has only i64 values. Its signature has the index of its arity."""
 
 
 class WasmOp(IntEnum):
@@ -23,6 +25,7 @@ class WasmOp(IntEnum):
     BR_IF = 0x0D
     RETURN = 0x0F
     CALL = 0x10
+    CALL_INDIRECT = 0x11
     SELECT = 0x1B
     LOCAL_GET = 0x20
     LOCAL_SET = 0x21

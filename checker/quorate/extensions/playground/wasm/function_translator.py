@@ -15,6 +15,7 @@ from quorate.extensions.playground.wasm.binary import (
     CONST,
     IS_ZERO,
     LOAD,
+    MAX_INDIRECT_ARGUMENTS,
     STORE,
     TYPE_BITS,
     WasmOp,
@@ -282,12 +283,15 @@ class FunctionTranslator:
         elif operation in ("zext", "ptrtoint"):
             if is_64_bit(inst.type) and not is_64_bit(operands[0].type):
                 self.emit(WasmOp.EXTEND)
-        elif operation == "trunc":
+        elif operation in ("trunc", "inttoptr"):
             if is_64_bit(operands[0].type):
                 self.emit(WasmOp.WRAP)
             self._mask_to_width(inst.type)
         elif operation == "count":
             self.emit(BIT_COUNTS[inst.detail])
+        elif operation == "indirect":
+            assert len(operands) - 1 <= MAX_INDIRECT_ARGUMENTS
+            self.emit(WasmOp.CALL_INDIRECT, uleb128(len(operands) - 1), uleb128(0))
         else:
             self._emit_call(inst)
 

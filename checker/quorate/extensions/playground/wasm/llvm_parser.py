@@ -12,7 +12,7 @@ from quorate.codegen.llvm.module import I1, I64, POINTER, VOID, Value
 from quorate.data.errors import InternalError
 from quorate.extensions.playground.wasm.binary import ARITHMETIC, BIT_COUNTS
 
-CASTS = {"trunc", "zext", "ptrtoint"}
+CASTS = {"trunc", "zext", "ptrtoint", "inttoptr"}
 CHECKED_MULTIPLY = "@llvm.smul.with.overflow.i64"
 
 # Turns `call i64 @f(i64 %a, i64 %b), !prof !0` into space-separated tokens.
@@ -134,7 +134,7 @@ def _parse_terminator(block: ParsedBlock, tokens: list[str]) -> ParsedBlock | No
 
 def _parse_assignment(name: str, tokens: list[str], line: str) -> Instruction:
     match tokens:
-        case ["load", kind, "ptr", address] | ["load", kind, "ptr", address, "align", _]:
+        case ["load", kind, "ptr", address] | ["load", kind, "ptr", address, "align" | "!invariant.load", _]:
             return Instruction(name, "load", kind, (Value(POINTER, address),))
         case [operation, kind, left, right] if operation in ARITHMETIC:
             return Instruction(name, operation, kind, (Value(kind, left), Value(kind, right)))
@@ -154,6 +154,8 @@ def _parse_assignment(name: str, tokens: list[str], line: str) -> Instruction:
             return Instruction(name, "count", I64, (Value(I64, value),), callee)
         case ["extractvalue", "{i64", "i1}", pair, position]:
             return Instruction(name, "part", I1 if position == "1" else I64, (Value("", pair),), position)
+        case ["call", "i64", callee, *arguments] if callee.startswith("%"):
+            return Instruction(name, "indirect", I64, (*_parse_operands(arguments), Value(POINTER, callee)))
         case ["call", kind, callee, *arguments]:
             return Instruction(name, "call", kind, _parse_operands(arguments), callee[1:])
     raise _unsupported_line_error(line)

@@ -6,8 +6,9 @@ import ctypes
 import tempfile
 from collections.abc import Callable, Iterable
 
-from quorate.codegen.llvm.module import VOID
+from quorate.codegen.llvm.module import I64, VOID
 from quorate.extensions.playground.wasm.binary import (
+    MAX_INDIRECT_ARGUMENTS,
     encode_section,
     encode_vector,
     length_prefixed,
@@ -15,7 +16,7 @@ from quorate.extensions.playground.wasm.binary import (
     value_type,
 )
 from quorate.extensions.playground.wasm.function_translator import FunctionTranslator, element_size
-from quorate.extensions.playground.wasm.llvm_parser import ParsedFunction, ParsedModule, parse_module
+from quorate.extensions.playground.wasm.llvm_parser import ParsedModule, parse_module
 
 OPTIMIZES = False
 """False because the browser optimizes the code while it runs."""
@@ -41,13 +42,16 @@ def object_code(text: str, *, quick: bool = False, unroll: bool = False) -> byte
     # conventions, "Dynamic linking").
     memory_info = uleb128(size) + uleb128(3) + uleb128(0) + uleb128(0)
     imports = [_string("env") + _string("memory") + b"\2\0\0", _string("env") + _string("__memory_base") + b"\3\x7f\0"]
+    imports.append(_string("env") + _string("__indirect_function_table") + b"\1\x70\0\0")
+    indirect = [_encode_signature([I64] * count, I64) for count in range(MAX_INDIRECT_ARGUMENTS + 1)]
+    direct = [_encode_signature([value.type for value in f.arguments], f.result) for f in functions]
     return b"".join(
         [
             b"\0asm\1\0\0\0",
             encode_section(0, _string("dylink.0") + b"\1" + length_prefixed(memory_info)),
-            encode_section(1, encode_vector(map(_encode_signature, functions))),
+            encode_section(1, encode_vector([*indirect, *direct])),
             encode_section(2, encode_vector(imports)),
-            encode_section(3, encode_vector(map(uleb128, range(len(functions))))),
+            encode_section(3, encode_vector(uleb128(len(indirect) + index) for index in range(len(functions)))),
             encode_section(7, encode_vector(_string(f.name) + b"\0" + uleb128(indices[f.name]) for f in exported)),
             encode_section(10, encode_vector(bodies)),
         ]
@@ -86,9 +90,9 @@ def _allocate_arrays(module: ParsedModule) -> tuple[dict[str, dict[str, int]], i
     return offsets, size
 
 
-def _encode_signature(function: ParsedFunction) -> bytes:
-    results: Iterable[bytes] = [] if function.result == VOID else [value_type(function.result)]
-    return b"\x60" + encode_vector(value_type(arg.type) for arg in function.arguments) + encode_vector(results)
+def _encode_signature(arguments: Iterable[str], result: str) -> bytes:
+    results: Iterable[bytes] = [] if result == VOID else [value_type(result)]
+    return b"\x60" + encode_vector(map(value_type, arguments)) + encode_vector(results)
 
 
 def _string(text: str) -> bytes:
