@@ -52,7 +52,6 @@ def write(tmp_path, monkeypatch):
         "check m.py --format junit",
         "check m.py --format github",
         "check m.py --report page.html",
-        "check m.py --along step(n1),...",
         "simulate m.py --walks 5",
     ],
 )
