@@ -98,6 +98,7 @@ def word_count(kind: Type) -> int:
     return cell_layout(kind).end
 
 
+@functools.cache
 def occupied_bits(kind: Type) -> int:
     """Return the number of consecutive bits that a value occupies in a state."""
     if is_narrow(kind):

@@ -135,6 +135,8 @@ class _Transposition:
         self.variables = runs.fallback.system.variables
         cached = functools.lru_cache(CACHED_VALUES)
         self.mask = cached(self._mask)
+        self.state_mask = cached(self._state_mask)
+        self.part_mask = cached(self._part_mask)
         self.result = cached(self._result)
         self.inputs = cached(self._inputs)
         self.value = cached(lambda value: transposed_value(value._type, value, self.node, self.first))
@@ -159,15 +161,15 @@ class _Transposition:
     def _mask(self, table: int, mask: int) -> int:
         state, inputs = self.runs.split(mask)
         if not isinstance(self.runs.parts[table], InterpretedAction):
-            inputs = self._state_mask(inputs)
-        return self._state_mask(state) | inputs << self.runs.state_bits
+            inputs = self.state_mask(inputs)
+        return self.state_mask(state) | inputs << self.runs.state_bits
 
     def _state_mask(self, mask: int) -> int:
         image = mask
         for name, kind in self.variables:
             offset = self.runs.layout.offsets[name]
             part = _bits_at(kind, mask, offset)
-            image ^= (part ^ self._part_mask(kind, part)) << offset
+            image ^= (part ^ self.part_mask(kind, part)) << offset
         return image
 
     def _part_mask(self, kind: Type, mask: int) -> int:
@@ -182,13 +184,13 @@ class _Transposition:
             moves = [(part, field_offset(kind, name), field_offset(kind, name)) for name, part in kind.fields.items()]
         else:
             return mask
-        return sum(self._part_mask(part, _bits_at(part, mask, source)) << target for part, source, target in moves)
+        return sum(self.part_mask(part, _bits_at(part, mask, source)) << target for part, source, target in moves)
 
     def _result(self, result: Any) -> Any:
         return frozenset(map(self._outcome, result)) if isinstance(result, frozenset) else result
 
     def _outcome(self, outcome: Outcome) -> Outcome:
-        written = self._state_mask(outcome.written)
+        written = self.state_mask(outcome.written)
         updates = (update._replace(operands=tuple(map(self.value, update.operands))) for update in outcome.updates)
         ordered = in_canonical_order(updates, self.runs.bounded_networks)
         return Outcome(outcome.ending, written, self.state(outcome.bits) & written, ordered)
