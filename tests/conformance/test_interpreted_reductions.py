@@ -111,6 +111,19 @@ def sees(*levels):
     return Seeing
 
 
+def glimpses(*levels):
+    class Glimpsing(Levels):
+        @action
+        def look(self):
+            """Most runs read only the first entry, so they would also stand for states whose images differ."""
+            for position, n in dict(enumerate(self.N)).items():
+                if self.level[n] != levels[position]:
+                    return
+            self.is_seen = True
+
+    return Glimpsing
+
+
 def forbids(*levels):
     class Forbidding(Levels):
         @invariant
@@ -149,17 +162,18 @@ def awaits(*levels):
 
 @pytest.mark.never_sampled
 @pytest.mark.parametrize("levels", [(0, 1, 2), (1, 2, 0), (2, 1, 0)])
-@pytest.mark.parametrize("variant", [sees, forbids, forbids_step_to, drops, awaits])
+@pytest.mark.parametrize("variant", [sees, glimpses, forbids, forbids_step_to, drops, awaits])
 def test_an_asymmetry_in_a_single_image_is_found(variant, levels):
     """One of these arrangements is three swaps away from the representative, so no generator reaches it."""
     cls = variant(*levels)
     reduced = exact(cls, symmetry=True)
     assert reduced.exit_code == exact(cls, symmetry=False).exit_code
-    assert reduced.exit_code == (Exit.HOLDS if variant in (sees, drops) else 13 if variant is awaits else 12)
-    if variant in (sees, drops):
+    holds = variant in (sees, glimpses, drops)
+    assert reduced.exit_code == (Exit.HOLDS if holds else 13 if variant is awaits else 12)
+    if holds:
         assert summary(reduced) == summary(exact(cls, symmetry=False))
         assert [asymmetry.part for asymmetry in reduced.symmetry.breaks] == [
-            "look" if variant is sees else "is_allowed"
+            "is_allowed" if variant is drops else "look"
         ]
         assert_matches_exact(cls, reduced)
 
@@ -199,6 +213,42 @@ def test_only_an_asymmetric_type_loses_its_reduction(cls, reduced_types):
     reduced = exact(in_cpython(cls), symmetry=True)
     assert summary(reduced) == summary(exact(in_cpython(cls), symmetry=False))
     assert len(reduced.symmetry.nodes) == reduced_types
+
+
+class UsesOrder(Model):
+    N = Node(3, symmetric=False)
+    level = Map(N, Int(0, 2), init=0)
+
+    @action
+    def grow_first(self):
+        for n in self.N:
+            if self.level[n] < n.index:
+                self.level[n] += 1
+                return
+
+
+@pytest.mark.never_sampled
+def test_a_stub_may_use_the_order_of_nodes():
+    reduced = check(in_cpython(UsesOrder), symmetry=True, **QUICK)
+    assert (reduced.states.distinct, reduced.symmetry.nodes) == (4, ())
+
+
+class PingsFirst(Levels):
+    Ping = Message(dst=Levels.N)
+    network = Network(Ping)
+
+    @action
+    def ping(self):
+        self.network.send(self.Ping(dst=dict(enumerate(self.N))[0]))
+
+
+@pytest.mark.never_sampled
+def test_runs_from_before_the_reduction_are_checked_too(monkeypatch):
+    """The asymmetric step reads nothing, so its only run is remembered before the reduction starts."""
+    monkeypatch.setattr("quorate.search.symmetry.reduction.MIN_STATES_TO_REDUCE", 40)
+    reduced = exact(PingsFirst, symmetry=True)
+    assert summary(reduced) == summary(exact(PingsFirst, symmetry=False))
+    assert [asymmetry.part for asymmetry in reduced.symmetry.breaks] == ["ping"]
 
 
 class Pings(Levels):
