@@ -123,13 +123,15 @@ def test_action_with_a_pick_may_exceed_a_type(load, change, states):
     assert (result.verdict.name, result.states.distinct) == ("holds", states)
 
 
-def test_analyses_of_the_ir_refuse_or_assume(load, tmp_path):
+def test_analyses_of_the_ir_refuse(load, tmp_path):
     for options in {"audit": True}, {"reduce": True}, {"store": tmp_path / "store"}:
         with pytest.raises(NotCompiledError, match="must compile"):
             check(load(SLIDE), **options)
     with pytest.raises(NotCompiledError, match="must compile"):
         bounded_check(load(SLIDE), max_depth=4)
-    assert prove(load(SLIDE)).properties["counted"].proof.possible_failures == ("capacity",)
+    for prefix in "", IN_CPYTHON:
+        with pytest.raises(NotCompiledError, match="must compile"):
+            prove(load(prefix + SLIDE))
 
 
 def test_action_without_a_reachable_overflow_stays_compiled(load):

@@ -24,6 +24,7 @@ from quorate.language.types import NetworkType
 from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.options import SearchOptions
+from quorate.search.transient_overflow import TransientOverflowError
 from quorate.search.verdicts import is_network_full
 
 if TYPE_CHECKING:
@@ -105,6 +106,9 @@ def find_step_failure(
         reachable = spaces.reachable(candidate, remaining, MAX_INSTANCE_STATES)
         try:
             trace = reachable.failure_trace()
+        except TransientOverflowError:
+            # The step is legal, but the proof would assume that it never happens.
+            raise
         except LoadError:
             # z3 can handle some models whose states cannot be packed.
             break
