@@ -1,6 +1,6 @@
 """Loops that send, prune, fail and have guards, compared with plain Python in every order of the loop.
 
-The compiler must not hide an error or a bound behind one order of a set, and the symmetry check must not accept a loop
+The compiler must not hide an outcome behind one order of a set, and the symmetry check must not accept a loop
 whose order matters. The oracle runs the loop's text on dicts and lists, and shares no code with Quorate.
 """
 
@@ -17,6 +17,7 @@ from quorate import check
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_model
 from quorate.compiler.ir_walk import walk_ir
+from quorate.data.errors import Exit
 from quorate.search.symmetry.static_check import find_asymmetries
 
 pytestmark = [pytest.mark.never_sampled, pytest.mark.slow]
@@ -188,8 +189,8 @@ def compare_with_all_orders(probe, folder, network, body, rng):
         for sender in range(3):
             orders = itertools.permutations(plain.group)
             outcomes = {python_outcome(model, code, plain, sender, order) for order in orders}
-            assert len(outcomes) == 1 or outcomes <= {FAILS, PRUNED, DISABLED}, (body, plain)
-            worst.append(next((abort for abort in (FAILS, PRUNED) if abort in outcomes), outcomes.copy().pop()))
+            assert len(outcomes) == 1 or outcomes in ({FAILS, PRUNED}, {FAILS, DISABLED}), (body, plain)
+            worst.append(FAILS if FAILS in outcomes else outcomes.pop())
         state = to_state(model, plain)
         for answer in kernel.steps(state)["tell"], probe.native_steps(model, state)["tell"]:
             assert (FAILS if answer.fault else (answer.cuts, answer.states)) == summary(worst, state), (body, plain)
@@ -213,8 +214,12 @@ def test_random_loops_have_the_worst_outcome_of_all_orders(probe, tmp_path, seed
         ("bag", "own = self.term[s]\n" + SEND.format(value="own", other="last"), ["symmetric", "compiled"]),
         ("fifo", SEND.format(value="self.term[p]", other=0), ["deferred"]),
         ("fifo", "own = self.term[p]\n" + SEND.format(value="own", other=0), ["deferred"]),
-        ("bag", "require(self.up[p])\n" + SEND.format(value="self.term[p]", other=0), ["deferred"]),
-        ("strict bag", "within(self.up[p])\n" + SEND.format(value=0, other=0), ["deferred"]),
+        ("bag", SEND.format(value="self.term[p]", other=0), ["deferred"]),
+        ("bag", "require(self.up[p])\nself.count[p] += 1", ["deferred"]),
+        # One order is pruned and another is disabled.
+        ("bag", "require(self.up[p])\n" + SEND.format(value="self.term[p]", other=0), []),
+        # The error needs several iterations.
+        ("strict bag", "within(self.up[p])\n" + SEND.format(value=0, other=0), []),
         # Whether an iteration gets past a shared write depends on the others.
         ("bag", SEND.format(value=0, other=0) + "\nassert self.up[p]", []),
         ("bag", "self.total += 1\nrequire(self.up[p])", []),
@@ -269,8 +274,40 @@ def test_error_behind_a_pruned_send_is_found_in_a_stub(probe, tmp_path):
     assert (result.trace.fault.kind, result.is_interpreted) == ("range", True)
 
 
-def test_bound_behind_a_failed_require_is_no_deadlock(probe, tmp_path):
-    """In ascending order the step is disabled, but the other order prunes it. The recheck must agree."""
-    text = HIDDEN.format(term=1, guard="require(self.term[p] == 1)").replace("dst=self.N[0]", "dst=self.N[1]")
-    result = check(probe.load(text, tmp_path), deadlock=True, audit=True)
-    assert (result.verdict.name, result.states.cut) == ("holds within bounds", 1)
+@pytest.mark.parametrize("prefix", ["", "while False: pass\n            "], ids=["as written", "in CPython"])
+def test_bound_in_another_order_hides_no_deadlock(probe, tmp_path, prefix):
+    """In ascending order the step is disabled, and the other order prunes it."""
+    text = HIDDEN.format(term=1, guard=prefix + "require(self.term[p] == 1)").replace("dst=self.N[0]", "dst=self.N[1]")
+    assert check(probe.load(text, tmp_path), deadlock=True).exit_code == Exit.DEADLOCK
+
+
+LOCKS = """
+class M(Model):
+    Key = Int(0, 11)
+    keys = Set(Key, init=set(range(12)))
+    version = Map(Key, Int(0, 1), init={{key: int(key == {full}) for key in range(12)}})
+    seen = Set(Key, init=set())
+
+    @action
+    def commit(self):
+        for key in self.keys:
+            if key % 3:
+                self.seen.add(key)
+        for key in self.keys:
+            require(key >= 10)
+            self.version[key] += 1
+
+    @invariant
+    def atomic(self):
+        return not self.seen
+"""
+
+
+@pytest.mark.parametrize(("full", "verdict"), [(0, "vacuous"), (10, "violated"), (11, "violated")])
+def test_long_loop_is_rechecked_without_trying_every_order(probe, tmp_path, full, verdict):
+    """The first loop must not fix the order of the second, which fails only if the key `full` comes early."""
+    model = probe.load(LOCKS.format(full=full), tmp_path)()
+    result = check(model)
+    assert (result.verdict.name, result.is_interpreted) == (verdict, False)
+    in_python = probe.native_steps(model, model.initial_states()[0])["commit"]
+    assert bool(in_python.fault) == (verdict == "violated")

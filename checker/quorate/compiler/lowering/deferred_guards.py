@@ -1,18 +1,18 @@
-"""Loops over a set whose order decides only how the step is aborted, such as a broadcast on a pruning network.
+"""Loops over a set whose order decides only whether the step fails or a guard ends it, such as a broadcast with a range
+check on a pruning network.
 
-A set has no order, so the step has the outcomes of all orders, and a search reports the worst: an error before a
-bound, and a bound before a disabled step. Compiled code finds that outcome in one pass. A guard that fails ends only
-its iteration and clears a flag, and the flags are tested after the loop.
+A set has no order, so a search reports an error that any order has. Compiled code finds it in one pass. A guard that
+fails ends only its iteration and clears a flag, and the flags are tested after the loop.
 
 This is exact if `LoopOrder.can_defer_guards` holds. Then each iteration has a *head*, which depends on no other
-iteration, and a *tail*, whose writes commute and which can abort the step in only one way. So the pass ends alike in
-every order, which also keeps the symmetry. Compare it with the orders of the original loop:
+iteration, and a *tail*, which cannot fail and whose writes commute. All guards end the step alike. So the pass has the
+same outcome in every order, which also keeps the symmetry. Compare it with the orders of the original loop:
 
-* If an order completes, fails or is pruned, the pass in that order runs the same code up to that point. It therefore
-  finds the same outcome or a worse one.
-* If a head aborts in the pass, it also aborts the order that starts with its element.
-* If a tail aborts in the pass, so does the order that starts with the elements whose heads complete, because their
-  tails accumulate the same total. No other abort can precede it there.
+* If an order fails, a head does, and the pass runs every head.
+* If a head fails in the pass, so does any order that starts with its element.
+* Otherwise the pass in some order runs the same code as that order, up to the first guard that fails.
+
+A loop that one order prunes and another disables stays in CPython, since deadlock and fairness need both outcomes.
 """
 
 from __future__ import annotations
@@ -45,10 +45,9 @@ def _has_movable_guards(ctx: LoweringContext, loop: ir.For) -> bool:
     inner = [node for node in walk_ir(loop.body) if isinstance(node, ir.For | ir.Do)]
     if _guards(tuple(inner)):
         return False
-    bounds = {guard.site for guard in _guards(loop) if guard.kind == "within"}
     sites = [*ctx.shared.sites, *ctx.sites]
-    # A result names every bound that prunes, but a compiled step has one. Liveness needs `late=` at the send.
-    return len(bounds) <= 1 and not any(sites[site].is_late for site in bounds)
+    # Liveness needs `late=` at the send.
+    return not any(guard.kind == "within" and sites[guard.site].is_late for guard in _guards(loop))
 
 
 def _guards(code: Any) -> list[ir.Guard]:
@@ -56,8 +55,7 @@ def _guards(code: Any) -> list[ir.Guard]:
 
 
 def _with_deferred_guards(ctx: LoweringContext, loop: ir.For) -> ir.Block:
-    bounds_first = sorted(_guards(loop), key=lambda guard: guard.kind != "within")
-    flags = {(guard.kind, guard.site): ctx.new_slot(BOOL) for guard in bounds_first}
+    flags = {(guard.kind, guard.site): ctx.new_slot(BOOL) for guard in _guards(loop)}
 
     def rewrite(node: Any) -> Any:
         if isinstance(node, ir.Guard) and node.kind != "assert":

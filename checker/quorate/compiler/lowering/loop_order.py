@@ -55,12 +55,14 @@ class LoopOrder:
         return self._data_dependence(multisets, self._invariant_keys(skipped))
 
     def can_defer_guards(self, multisets: Container[int], skipped: Iterable[ir.Expr]) -> bool:
-        """Return True if the order matters only for the way in which the step is aborted, and the iterations have the
+        """Return True if the order decides only between an error and one kind of guard, and the iterations have the
         heads and tails that `deferred_guards.py` needs. A tail starts at the first use of anything that they share."""
         domain = self.loop.domain
         # In a bag, an iteration could see the writes of an equal one that a guard has ended.
         is_set = isinstance(domain, ir.Elements) and isinstance(domain.container.type, SetType)
         if not is_set or self._ends_early() or len(self._competing_outcomes(self.loop.body)) <= 1:
+            return False
+        if len(self._abort_outcomes(self.loop.body) - {"fault"}) > 1:
             return False
         keys = self._invariant_keys(skipped)
         if self._data_dependence(multisets, keys) is not None:
@@ -69,7 +71,7 @@ class LoopOrder:
         accumulators = self._escaping_locals()
         steps = list(_straight_line(self.loop.body))
         tail = itertools.dropwhile(lambda step: not _uses_any(step, shared, accumulators), steps)
-        return len(self._abort_outcomes(tuple(tail))) <= 1
+        return "fault" not in self._abort_outcomes(tuple(tail))
 
     def _ends_early(self) -> bool:
         labels = {self.loop.label, *(node.label for node in self.body if isinstance(node, ir.For | ir.Block))}

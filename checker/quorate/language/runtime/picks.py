@@ -6,6 +6,7 @@ whatever repeats the step also repeats its picks. `set_order.py` finds the candi
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
@@ -34,6 +35,8 @@ class PickTape:
     counts: list[int] = field(default_factory=list)
     order: set[Precedence] = field(default_factory=set)
     """What the picks assume about the order of their sources."""
+    leader: int | None = None
+    """If set, every pick takes this index, and no set keeps its order. Only for code that compiles without picks."""
     ambiguous_at: int | None = None
     """The position of a pick that changes the value of a property, and is therefore an error."""
 
@@ -50,6 +53,15 @@ def all_tapes(name: str) -> Iterator[PickTape]:
         tape = PickTape([*tape.chosen[:last], tape.chosen[last] + 1], tape.counts[: last + 1])
     message = f"{name} can take the elements of its sets in more than {MAX_RUNS:,} ways in one state"
     raise LoadError(message, hint=FEWER_PICKS)
+
+
+def leading_tapes() -> Iterator[PickTape]:
+    """Yield tapes such that each loop starts with each of its elements on one. The caller must run the code on each."""
+    for index in itertools.count():
+        tape = PickTape(leader=index)
+        yield tape
+        if index + 1 >= max(tape.counts, default=0):
+            return
 
 
 class PickedArguments(dict[str, Any]):
@@ -79,7 +91,8 @@ class PickRun:
 
         A set keeps its order until it changes. A bag or a network has a new order in each iteration.
         """
-        if not isinstance(source, set | frozenset):
+        is_leading = self.tape is not None and self.tape.leader is not None
+        if is_leading or not isinstance(source, set | frozenset):
             return self._record(type(source).__name__, candidates[self.decide(len(candidates))], candidates)
         self.forget_changed_sets()
         # The entry keeps the set alive, so that no other set gets its `id`.
@@ -110,7 +123,7 @@ class PickRun:
         if position == tape.ambiguous_at:
             raise ModelFault("pick", "the value of the property depends on which element of the set comes first")
         if position == len(tape.chosen):
-            tape.chosen.append(0)
+            tape.chosen.append(tape.leader or 0)
             tape.counts.append(count)
         # A step that is repeated on values may have other candidates than on plain objects.
         tape.counts[position] = max(tape.counts[position], count)

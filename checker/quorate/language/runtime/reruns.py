@@ -1,7 +1,7 @@
 """The two cases in which a compiled action does not mean on values what it means on plain objects.
 
 * A value cannot exceed its capacity, but an object can until the step ends.
-* Values have one order. If it aborts a loop of `compiler/lowering/deferred_guards.py`, another may end worse.
+* Values have one order. If a guard ends a loop of `compiler/lowering/deferred_guards.py`, another order may fail.
 
 Both show as an aborted run on values, and the step then runs again on plain objects.
 """
@@ -16,7 +16,7 @@ from weakref import WeakSet
 from quorate.data.trace import Fault
 from quorate.language.actions import Action, StepDisabled, StepPruned
 from quorate.language.objects.findings import SharedObjectError
-from quorate.language.runtime.picks import PickedArguments, PickTape, all_tapes, run_on_tape
+from quorate.language.runtime.picks import PickedArguments, PickTape, all_tapes, leading_tapes, run_on_tape
 from quorate.language.runtime.runtime_errors import fault_from_exception, is_beyond_python
 from quorate.language.state import State, Transition
 from quorate.language.types import ModelFault
@@ -68,11 +68,11 @@ def _tapes(interpreter: Interpreter, action: Action) -> Iterable[PickTape | None
     if action.body not in DEFERRING_BODIES and not interpreter.may_pick(action):
         return [None]
     interpreter.prepare_picks(action.body)
-    return all_tapes(action.name)
+    return all_tapes(action.name) if interpreter.may_pick(action) else leading_tapes()
 
 
 def _worst_run(interpreter: Interpreter, action: Action, view: Any, arguments: Mapping[str, Any]) -> Any:
-    """Run a step on plain objects. Return its view, or raise the worst abort of any order."""
+    """Run a step on plain objects. Return its view, or raise the error of any order, or else the guard's signal."""
     from quorate.language.objects.interpreted import run_step
 
     def call(tape: PickTape | None, action: Action, view: Any, arguments: Mapping[str, Any]) -> None:
@@ -88,4 +88,4 @@ def _worst_run(interpreter: Interpreter, action: Action, view: Any, arguments: M
             aborts.append(abort)
         else:
             return fresh
-    raise next((abort for abort in aborts if isinstance(abort, StepPruned)), aborts[0])
+    raise aborts[0]

@@ -249,7 +249,7 @@ class StepRunner:
             updates = view._working.updates.pending
             if outcome.ending != Ending.TAKEN:
                 if self.action.body in DEFERRING_BODIES and not self.runs.lazy.may_pick(self.action):
-                    # Another order of a set may end worse, and only the plain interpreter tries those.
+                    # Another order of a set may fail, and only the plain interpreter tries those.
                     raise NeedsWholeState
                 updates = [update for update in updates if update.variable in self.runs.bounded_networks]
             outcomes[outcome._replace(updates=in_canonical_order(updates, self.runs.bounded_networks))] = None
