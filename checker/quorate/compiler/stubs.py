@@ -20,7 +20,7 @@ type NetworkOperator = Literal["add", "discard", "clear"]
 
 
 @dataclass(frozen=True)
-class Effect:
+class NetworkEffect:
     """The code for one kind of update of a network, which a step can request without having read the network.
 
     The `operands` are the link of a FIFO network, and then the message unless the queue is cleared.
@@ -42,7 +42,7 @@ class InterpretedAction(ir.ActionIR):
     """The sites of the bounds that the author wrote."""
     is_transient: ir.Expr | None
     """The test that the bound `late=` postpones the step, if that bound applies."""
-    effects: tuple[Effect, ...]
+    effects: tuple[NetworkEffect, ...]
 
     @property
     def sites(self) -> list[int]:
@@ -92,7 +92,7 @@ class EffectBuilder:
         self.locals = list(local_types)
         self.fault_site = fault_site
 
-    def of_network(self, variable: int, network: NetworkType, bound_site: int | None) -> Iterator[Effect]:
+    def of_network(self, variable: int, network: NetworkType, bound_site: int | None) -> Iterator[NetworkEffect]:
         """Yield all effects on a network. A send to a full one is pruned at `bound_site`, or else fails."""
         contents: Any = network.contents
         if network.form != "fifo":
@@ -103,18 +103,18 @@ class EffectBuilder:
         target = ir.Target(contents.value_type, variable, ((link, self.fault_site),))
         queue = ir.Index(contents.value_type, ir.Variable(contents, variable), link, self.fault_site)
         append = ir.Update(target, "append", (message,), self.fault_site)
-        yield Effect(variable, "add", (link, message), (*_room_guard(queue, bound_site), append))
-        yield Effect(variable, "clear", (link,), (ir.Update(target, "clear", (), self.fault_site),))
+        yield NetworkEffect(variable, "add", (link, message), (*_room_guard(queue, bound_site), append))
+        yield NetworkEffect(variable, "clear", (link,), (ir.Update(target, "clear", (), self.fault_site),))
 
     def on_messages(
         self, variable: int, contents: Any, operator: NetworkOperator, kind: Type, bound_site: int | None = None
-    ) -> Effect:
+    ) -> NetworkEffect:
         """Return the effect that adds or discards a message of the type `kind` in a set or a bag."""
         message = self._new_local(kind)
         item = message if kind == contents.element else ir.Convert(contents.element, message, ir.NO_SITE)
         update = ir.Update(ir.Target(contents, variable, ()), operator, (item,), self.fault_site)
         guards = _room_guard(ir.Variable(contents, variable), bound_site)
-        return Effect(variable, operator, (message,), (*guards, update))
+        return NetworkEffect(variable, operator, (message,), (*guards, update))
 
     def _new_local(self, kind: Type) -> ir.Local:
         self.locals.append(kind)

@@ -14,7 +14,7 @@ from quorate.language.types import RecordType, Type
 from quorate.search.cover.accesses import AccessedCell, AccessMode, CellAccess, actor_type, cells_of, is_message_set
 from quorate.search.cover.layout import bits_of_cell
 from quorate.search.cover.plan import CoverPlan, choose_actor, plan_covering
-from quorate.search.python_parts.runs import Run, Runs
+from quorate.search.python_parts.runs import Runs, StubRun
 
 type Use = tuple[AccessedCell, AccessMode]
 
@@ -41,7 +41,7 @@ class Footprints:
         for table, key, run in runs.remembered:
             self.note(table, key, run)
 
-    def note(self, table: int, key: int, run: Run) -> bool:
+    def note(self, table: int, key: int, run: StubRun) -> bool:
         """Add the accesses of a run. Return True if the last plan lacks one of them."""
         is_action = isinstance(self.runs.parts[table], InterpretedAction)
         read, read_in_inputs = self.runs.split(functools.reduce(int.__or__, run.reads, 0))

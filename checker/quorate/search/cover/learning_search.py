@@ -14,7 +14,7 @@ from quorate.search.cover.footprints import Footprints
 from quorate.search.cover.plan import CoverPlan
 from quorate.search.cover.search import CoveringSearch
 from quorate.search.python_parts.orbits import OrbitChecker
-from quorate.search.python_parts.runs import Run, Runs
+from quorate.search.python_parts.runs import Runs, StubRun
 from quorate.search.python_parts.tables import Tables
 from quorate.search.symmetry.reduction import NotSymmetric
 
@@ -83,7 +83,7 @@ class LearningSearch(CoveringSearch):
         self.tables.after_call()
         return is_complete
 
-    def _local_run(self, table: int, local_key: int) -> Run:
+    def _local_run(self, table: int, local_key: int) -> StubRun:
         """Return the run for a key of local states, in terms of these."""
         layout = self.layout
         local_bits = 64 * layout.local.words

@@ -23,7 +23,7 @@ from quorate.data.reasons.symmetry import AsymmetryKind, SymmetryBreak
 from quorate.host.step_polling import tick
 from quorate.language.types import MapType, NodeType, RecordType, Type
 from quorate.search.python_parts.lazy_values import CACHED_VALUES
-from quorate.search.python_parts.runs import Outcome, Run, Runs
+from quorate.search.python_parts.runs import Outcome, Runs, StubRun
 from quorate.search.python_parts.unread_network import in_canonical_order
 from quorate.search.symmetry.canonical import Canonicalizer
 from quorate.search.symmetry.permutations import node_offsets, transposed_ranks, transposed_value
@@ -62,14 +62,14 @@ class OrbitChecker:
         self.transpositions = [_Transposition(runs, swap, canonicalizer) for swap in swaps]
         self.image_count = 0
 
-    def run(self, table: int, key: int) -> Run:
+    def run(self, table: int, key: int) -> StubRun:
         run = self.runs.run(table, key)
         reads = dict.fromkeys(run.reads)
         while further := self._check_images(table, key, run, functools.reduce(int.__or__, reads, 0)):
             reads |= dict.fromkeys(further)
         return run._replace(reads=tuple(reads))
 
-    def _check_images(self, table: int, key: int, run: Run, known: int) -> list[int]:
+    def _check_images(self, table: int, key: int, run: StubRun, known: int) -> list[int]:
         """Check the distinct images of the `known` bits of a key. Return the further bits on which one depends."""
         original = _Image(key, known, self._normalized(run, key, known), ())
         for number, (swap, image) in enumerate(self._images(table, original), 1):
@@ -103,7 +103,7 @@ class OrbitChecker:
                     images.append(image)
                     yield swap, image
 
-    def _normalized(self, run: Run, key: int, known: int) -> Any:
+    def _normalized(self, run: StubRun, key: int, known: int) -> Any:
         """Return a result in a form in which it does not matter if a step writes a known value back, or if it has
         read a known bit set before it updates it."""
         if not isinstance(run.result, tuple):

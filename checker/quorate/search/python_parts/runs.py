@@ -53,7 +53,7 @@ class Outcome(NamedTuple):
     updates: tuple[NetworkUpdate, ...] = ()
 
 
-class Run(NamedTuple):
+class StubRun(NamedTuple):
     """The masks of the bits of a key that a stub has read, in order, and its `result`.
 
     That is the value of a condition, or the outcomes of a step, or False if it is disabled, or None if a condition
@@ -98,7 +98,7 @@ class Runs:
         ]
         self._trees: dict[int, Any] = {}
         """An inner node is the list `[mask, children by their bits]`. The root of a table is under its number."""
-        self.remembered: list[tuple[int, int, Run]] = []
+        self.remembered: list[tuple[int, int, StubRun]] = []
 
     def name_of(self, table: int) -> str:
         return self.parts[table].name
@@ -117,12 +117,12 @@ class Runs:
     def memory_bytes(self) -> int:
         return RUN_BYTES * len(self.remembered)
 
-    def run(self, table: int, key: int) -> Run:
+    def run(self, table: int, key: int) -> StubRun:
         node: Any = self._trees.get(table)
         while type(node) is list:
             node = node[1].get(key & node[0])
         if node is not None:
-            return cast("Run", node)
+            return cast("StubRun", node)
         self.count += 1
         runner = self._runners[table]
         reads: dict[int, None] = {}
@@ -131,13 +131,13 @@ class Runs:
                 result = runner.run_lazily(key, reads)
                 # Only the plain interpreter can tell a runtime error from a limit of the lazy one.
                 if not _fails(result) or _fails(runner.run_plainly(key)):
-                    run = Run(tuple(reads), result)
+                    run = StubRun(tuple(reads), result)
                     self._remember(table, key, run)
                     return run
         everything = (1 << self.state_bits + 64 * self.input_words(table, self.layout)) - 1
-        return Run((everything,), runner.run_plainly(key), is_reusable=False)
+        return StubRun((everything,), runner.run_plainly(key), is_reusable=False)
 
-    def _remember(self, table: int, key: int, run: Run) -> None:
+    def _remember(self, table: int, key: int, run: StubRun) -> None:
         """Raise LoadError if an earlier run has read other cells after the same values."""
         if len(self.remembered) == MAX_RUNS:
             self._trees.clear()

@@ -22,8 +22,8 @@ from quorate.compiler.stubs import InterpretedAction
 from quorate.data.errors import LoadError
 from quorate.host.memory import reservable_memory
 from quorate.language.runtime.picks import FEWER_PICKS
-from quorate.search.python_parts.runs import Outcome, Run, Runs, impurity_error
-from quorate.search.python_parts.tries import LEVEL_WORDS, Node, Tries
+from quorate.search.python_parts.runs import Outcome, Runs, StubRun, impurity_error
+from quorate.search.python_parts.tries import LEVEL_WORDS, TrieNode, Tries
 from quorate.search.python_parts.unread_network import NetworkUpdate
 
 MAX_TABLE_BYTES = min(1 << 28, reservable_memory() // 32)
@@ -33,7 +33,7 @@ HEAP_BYTES = 4 * MAX_TABLE_BYTES
 RUNS_PER_CALL = 128
 """The number of runs in CPython after which an expansion returns, so that the search can check its limits."""
 
-type RunSource = Callable[[int, int], Run]
+type RunSource = Callable[[int, int], StubRun]
 """A function from the number of a table and a key to the run. A key is a packed state, followed by the inputs."""
 
 
@@ -63,7 +63,7 @@ class Tables:
         if self._program is not None:
             self._program.close()
         self._program = program = NativeProgram([Tries.find, Tries.insert], self._cache_dir, HEAP_BYTES)
-        roots = [Node() for _ in self.runs.parts]
+        roots = [TrieNode() for _ in self.runs.parts]
         self._tries = program.copy(Tries(roots, self._layout.words, program.reference_to(0), self._on_miss))
         self._addresses: dict[tuple[int, tuple[Outcome, ...]], int] = {}
         self._hooks[StubHook.TABLES] = program.word_of(self._tries, Tries, {})

@@ -18,7 +18,7 @@ WORD_NUMBER, SHIFT, MASK, KEY, LEVEL_WORDS = range(5)
 
 
 @dataclass
-class Node:
+class TrieNode:
     """An inner node, whose key is `word >> shift & mask`, or a leaf, which has no mask and a `result`."""
 
     mask: int = 0
@@ -26,17 +26,17 @@ class Node:
     word_number: Small = 0
     shift: Small = 0
     array: Words | None = None
-    table: WordTable[Node] | None = None
+    table: WordTable[TrieNode] | None = None
 
-    def child(self, key: int) -> Node | None:
+    def child(self, key: int) -> TrieNode | None:
         if self.array is not None:
-            found: Node = reinterpret(self.array[key])
+            found: TrieNode = reinterpret(self.array[key])
             return found
         assert self.table is not None
         return self.table.item_of_word(key).value
 
-    def add_child(self, key: int) -> Node:
-        child = Node()
+    def add_child(self, key: int) -> TrieNode:
+        child = TrieNode()
         if self.array is not None:
             self.array[key] = reinterpret(child)
         elif self.table is not None:
@@ -60,7 +60,7 @@ class Tries:
     A state has `words` words, and `memory` is the reference to the address 0.
     """
 
-    roots: list[Node]
+    roots: list[TrieNode]
     words: int
     memory: int
     on_miss: Callable[[int, int, int], int]
@@ -70,7 +70,7 @@ class Tries:
         memory: Words = reinterpret(self.memory)
         state = words_from(memory, state_address >> 3)
         inputs = words_from(memory, (inputs_address >> 3) - self.words)
-        node: Node | None = self.roots[table]
+        node: TrieNode | None = self.roots[table]
         while node is not None and node.mask:
             source = inputs
             if node.word_number < self.words:

@@ -20,7 +20,7 @@ class NeedsWholeState(BaseException):
 
 
 class NetworkUpdate(NamedTuple):
-    """A request for an `Effect` of a stub, with the values of its operands."""
+    """A request for a `NetworkEffect` of a stub, with the values of its operands."""
 
     variable: int
     operator: NetworkOperator
