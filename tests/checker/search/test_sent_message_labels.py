@@ -1,7 +1,5 @@
 """Fairness per message labels only the messages that were sent, if there are too many possible ones."""
 
-from unittest import mock
-
 import pytest
 
 from quorate import (
@@ -20,6 +18,7 @@ from quorate import (
     require,
     weak,
 )
+from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import TooManyLabels
 from quorate.search.liveness import edges_codegen
 from quorate.search.symmetry import reduction
@@ -119,10 +118,8 @@ def test_a_handler_in_cpython_gets_the_same_labels():
             self.tick = not self.tick
             self.network.send(m)
 
-    labels = edges_codegen.LabelRange
-    with mock.patch.object(labels, "to_digit", autospec=True, side_effect=labels.to_digit) as to_digit:
-        result = check(Interpreted)
-    assert to_digit.called
+    assert ModelBuild(Interpreted()).fallback(Interpreted()._meta.model_properties()) is not None
+    result = check(Interpreted)
     assert [item.verdict.name for item in result.properties] == ["holds", "holds", "violated"]
 
 

@@ -78,7 +78,7 @@ def test_a_time_limit_does_not_lower_the_budget_of_lemma_inference(max_time):
 @pytest.mark.slow
 def test_a_live_action_that_validation_did_not_compare_is_reported(monkeypatch):
     assert prove(Lock, unbounded=["Client"], generalize=False).uncompared == ()
-    monkeypatch.setattr(InstanceSampler, "run_action", lambda *_: None)
+    monkeypatch.setattr(InstanceSampler, "outcomes", lambda *_: [None])
     result = prove(Lock, unbounded=["Client"], generalize=False)
     assert result.uncompared == ("acquire",)
     assert "could not compare acquire with Python" in str(result)
