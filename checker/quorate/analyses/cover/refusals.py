@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from quorate.analyses.cover.local_plan import local_graph_plan
+from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.check_declarations import declaration_span
 from quorate.data.errors import Span, UsageError, join_names
@@ -16,6 +17,7 @@ from quorate.language.model import Model
 from quorate.language.properties.base import Property
 from quorate.language.transform.generated_steps import UNCAUGHT, step_label
 from quorate.language.types import version_types
+from quorate.search.cover.accesses import CellAccess
 from quorate.search.cover.plan import CoverPlan, plan_covering
 from quorate.search.options import SearchOptions
 
@@ -95,6 +97,12 @@ def validate_plan(model: Model, plan: CoverPlan) -> None:
         reject_sparse_networks(model, f"covering cannot reduce {kept.name}: {kept.reason()}")
 
 
+def valid_plan(model: Model, system: ir.System, footprints: Mapping[int, list[CellAccess]]) -> CoverPlan:
+    plan = plan_covering(model, system, footprints)
+    validate_plan(model, plan)
+    return plan
+
+
 def first_plan(build: ModelBuild, selected: Sequence[Property]) -> CoverPlan:
     """Return the plan with which a covering search starts. It assumes that code in CPython only sends."""
     if (fallback := build.fallback(selected)) is None:
@@ -102,7 +110,7 @@ def first_plan(build: ModelBuild, selected: Sequence[Property]) -> CoverPlan:
     from quorate.search.cover.footprints import Footprints
     from quorate.search.python_parts.runs import Runs
 
-    return Footprints(Runs(build.model, fallback)).plan()
+    return plan_covering(build.model, *Footprints(Runs(build.model, fallback)).for_next_plan())
 
 
 def covering_applies(build: ModelBuild, selected: Sequence[Property]) -> bool:

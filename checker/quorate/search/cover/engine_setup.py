@@ -22,8 +22,8 @@ from quorate.search.cover.engine.round_conditions import RoundConditions
 from quorate.search.cover.engine.rounds import ActorRank, RoundOrder
 from quorate.search.cover.engine.symmetry import NodePermutation, SymmetryGroup
 from quorate.search.cover.engine.unsorted_steps import UnsortedSteps
-from quorate.search.cover.layout import ActorName, CoverLayout
-from quorate.search.cover.plan import is_at_actor, type_of
+from quorate.search.cover.layout import CoverLayout
+from quorate.search.cover.plan import is_at_actor
 from quorate.search.cover.round_plan import RoundPlan
 
 
@@ -71,11 +71,6 @@ class EngineBuilder:
         """Return the engine for a search from the packed `initial` states, to be copied into a native program."""
         plan = self.plan
         layout = self.layout
-        actors = list(map(self._actor, range(len(layout.actors))))
-        permutations = self._permutations()
-        swaps = [permutations[number] for number in permutations[0].following]  # the first one is the identity
-        for actor in actors:
-            actor.images = [actors[swap.actors[actor.number]] for swap in swaps]
         maskable = self._bitset()
         always_live = self._bitset()
         limits: dict[int, NetworkLimit] = {}
@@ -85,21 +80,11 @@ class EngineBuilder:
             if (capacity := plan.capacity(cell.variable)) is not None:
                 limit = limits.setdefault(cell.variable, NetworkLimit(self._bitset(), capacity))
                 channel_masks[-1].append(limit.messages)
-        parts = StateParts(
-            code,
-            actors,
-            self._words(layout.kept_bits & ~layout.mask(plan.tallies) | layout.round_mask),
-            _zeros(layout.local.words + 1),
-            channel_masks,
-            self.message_room,
-            bool(plan.maskable),
-            _on_message_overflow,
-        )
+        parts, group = self.build_parts(code, channel_masks)
         ranks = [] if layout.rounds is None else self._ranks(layout.rounds, initial)
-        rounds = RoundOrder(parts, ranks, _bit_field(layout.round_mask), self._words(), _give_up_rounds)
+        rounds = RoundOrder(parts, ranks, bit_field(layout.round_mask), self._words(), _give_up_rounds)
         counters = [0] * len(plan.actors), [0] * len(layout.system.sites)
         moves = MoveFinder(parts, rounds, *counters, self._bitset(), _on_large_closure)
-        group = SymmetryGroup(parts, permutations, _zeros(layout.local.words * len(permutations)))
         classes: list[Partition] = []
         scratch = self._bitset(), self._bitset(), self._words(), self._state(), self._state()
         return CoverEngine(
@@ -113,11 +98,31 @@ class EngineBuilder:
             *(self._state(), self._state(), self._state()),
         )
 
+    def build_parts(self, code: ModelCode, channel_masks: list[list[Words]]) -> tuple[StateParts, SymmetryGroup]:
+        plan = self.plan
+        layout = self.layout
+        actors = list(map(self._actor, range(len(layout.actors))))
+        permutations = self._permutations()
+        swaps = [permutations[number] for number in permutations[0].following]  # the first one is the identity
+        for actor in actors:
+            actor.images = [actors[swap.actors[actor.number]] for swap in swaps]
+        parts = StateParts(
+            code,
+            actors,
+            self._words(layout.kept_bits & ~layout.mask(plan.tallies) | layout.round_mask),
+            zeros(layout.local.words + 1),
+            channel_masks,
+            self.message_room,
+            bool(plan.maskable),
+            _on_message_overflow,
+        )
+        return parts, SymmetryGroup(parts, permutations, zeros(layout.local.words * len(permutations)))
+
     def _words(self, mask: int = 0) -> Words:
         return Words(split_words(mask, self.layout.local.words))
 
     def _bitset(self) -> Words:
-        return _zeros(self.message_room)
+        return zeros(self.message_room)
 
     def _state(self) -> CoverState:
         tallies: list[Any] = [None] * len(self.layout.actors)
@@ -128,17 +133,18 @@ class EngineBuilder:
         layout = self.layout
         kind, node = layout.actors[number]
         view = layout.round_mask
-        for actor, accesses in zip(plan.actors, plan.accesses, strict=True):
-            if type_of(actor) == kind:
+        for actor, first, accesses in zip(plan.actors, layout.first_actors, plan.accesses, strict=True):
+            if first == number - node:
                 local = [access for access in accesses if access.cell not in plan.channels]
                 view |= layout.mask((access.cell for access in local if is_at_actor(access, actor)), node)
                 view |= layout.mask(access.cell for access in local if not is_at_actor(access, actor))
         resets = []
         for rule in (rule for rule in plan.dead_fields if plan.owner_type(rule.cell) == kind):
             role = layout.cell_mask(rule.role, node)
-            view |= role
+            field = layout.cell_mask(rule.cell, node)
+            view |= role | field
             roles = sum(1 << value for value in rule.values)
-            resets.append(FieldReset(_bit_field(role), roles, self._words(layout.cell_mask(rule.cell, node))))
+            resets.append(FieldReset(bit_field(role), roles, self._words(field)))
         tallies = layout.mask((cell for cell in plan.tallies if plan.owner_type(cell) == kind), node)
         return CoverActor(number, self._words(view & ~tallies), self._words(tallies), resets, self._bitset())
 
@@ -154,7 +160,7 @@ class EngineBuilder:
         highest = max(kind.hi for kind in ranges.values()) - first
         ranks = []
         for kind, number in layout.actors:
-            variable = _bit_field(layout.cell_mask(rounds.variables[kind], number) if kind in ranges else 0)
+            variable = bit_field(layout.cell_mask(rounds.variables[kind], number) if kind in ranges else 0)
             packed_first = first - ranges[kind].lo if kind in ranges else 0
             is_ordered = kind in ranges or kind in rounds.senders
             masks = [layout.cell_mask(c, number) if self.plan.owner_type(c) == kind else 0 for c in rounds.reset]
@@ -168,35 +174,40 @@ class EngineBuilder:
 
     def _permutations(self) -> list[NodePermutation]:
         """Return the group that the swaps generate, in breadth-first order."""
-        swaps = self.layout.swaps
-        swapped: list[ActorName] = [(kind, first + step) for kind, first in swaps for step in (0, 1)]
-        points = list(dict.fromkeys([*self.layout.actors, *swapped]))
-        pairs = [(points.index((kind, first)), points.index((kind, first + 1))) for kind, first in swaps]
+        points = list(self.layout.actors)
+        for kind in dict.fromkeys(kind for kind, _ in self.layout.swaps):
+            points += [(kind, rank) for rank in range(kind.n)]
+        # The nodes of a type are adjacent points.
+        shifts = [{(kind, first): 1, (kind, first + 1): -1} for kind, first in self.layout.swaps]
         permutations = [NodePermutation(0, 0, Words(), Words(range(len(points))))]
         numbers = {tuple(permutations[0].actors): 0}
         for number, permutation in enumerate(permutations):  # the list grows
-            for swap, (low, high) in enumerate(pairs):
-                image = tuple(high if point == low else low if point == high else point for point in permutation.actors)
+            for swap, shift in enumerate(shifts):
+                image = tuple(point + shift.get(points[point], 0) for point in permutation.actors)
                 if image not in numbers:
                     numbers[image] = len(permutations)
                     permutations.append(NodePermutation(number, swap, Words(), Words(image)))
                 permutation.following.append(numbers[image])
         return permutations
 
-    def _log(self, parts: StateParts, limits: list[NetworkLimit]) -> FindingLog:
+    def conditions(self) -> list[list[int]]:
+        """Return the numbers of the invariants, the goals, the step invariants and the constraints."""
         system = self.layout.system
         numbers: dict[str, list[int]] = {"invariant": [], "reachable": [], "step_invariant": [], "constraint": []}
         for number, prop in enumerate((*system.properties, *system.constraints)):
             numbers[prop.kind].append(number)
-        invariants, goals, step_invariants, constraints = numbers.values()
+        return list(numbers.values())
+
+    def _log(self, parts: StateParts, limits: list[NetworkLimit]) -> FindingLog:
+        invariants, goals, step_invariants, constraints = self.conditions()
         return FindingLog(parts, invariants, goals, step_invariants, constraints, [0] * len(constraints), limits)
 
 
-def _bit_field(mask: int) -> BitField:
+def bit_field(mask: int) -> BitField:
     """Return the field that a mask selects. A scalar never spans two words."""
     offset = next(set_bits(mask), 0)
     return BitField(*divmod(offset, WORD), mask >> offset)
 
 
-def _zeros(count: int) -> Words:
+def zeros(count: int) -> Words:
     return Words([0] * count)

@@ -13,7 +13,7 @@ from quorate.compiler.stubs import EffectBuilder, InterpretedAction, Interpreted
 from quorate.language.types import RecordType, Type
 from quorate.search.cover.accesses import AccessedCell, AccessMode, CellAccess, actor_type, cells_of, is_message_set
 from quorate.search.cover.layout import bits_of_cell
-from quorate.search.cover.plan import CoverPlan, choose_actor, plan_covering
+from quorate.search.cover.plan import choose_actor
 from quorate.search.python_parts.runs import Runs, StubRun
 
 type Use = tuple[AccessedCell, AccessMode]
@@ -84,8 +84,8 @@ class Footprints:
         planned = self.planned.get(table, {})
         return use in planned and planned[use] in (None, *keys)
 
-    def plan(self) -> CoverPlan:
-        """Return a plan for the present footprints."""
+    def for_next_plan(self) -> tuple[ir.System, dict[int, list[CellAccess]]]:
+        """Return the system with narrow stubs, and their present footprints. `note` then compares with these."""
         system = self.system
         self.planned = {table: _with_one_key(uses) for table, uses in self.candidates.items()}
         accesses = {
@@ -100,7 +100,7 @@ class Footprints:
             properties=tuple(map(_without_reads, system.properties)),
             constraints=tuple(map(_without_reads, system.constraints)),
         )
-        return plan_covering(self.runs.model, narrowed, accesses)
+        return narrowed, accesses
 
     def _narrow(self, stub: InterpretedAction) -> InterpretedAction:
         """Return a stub whose IR has only its updates of networks. Any stub may send, since that restricts nothing."""

@@ -49,11 +49,13 @@ class CoverLayout:
             variables.append((ROUND_VARIABLE, IntType(0, count - 1)))
         self.system = replace(plan.system, variables=tuple(variables), temporal=())
         self.local = state_layout(self.system.variables)
-        self._full = state_layout(plan.system.variables)
+        self._full = state_layout(plan.full_variables)
         kinds = dict.fromkeys(map(type_of, plan.actors or [None]))
         self.actors: list[ActorName] = [
             (kind, rank) for kind in kinds for rank in range(1 if kind is None else kind.cardinality)
         ]
+        self.first_actors = [self.actors.index((type_of(actor), 0)) for actor in plan.actors]
+        """For each action, the number of the first actor that takes it."""
         self.kept_bits = self.mask(cell for cell in plan.cells if cell not in plan.channels)
         self._codes: dict[tuple[int, int], int] = {}
         self._chunk_codes = functools.lru_cache(MAX_CACHED_CHUNKS)(self._codes_in_chunk)
@@ -61,7 +63,7 @@ class CoverLayout:
     @property
     def shapes(self) -> StepShapes:
         channels = {cell: self.plan.cells[cell] for cell in self.plan.channels}
-        actors = tuple((actor, self.actors.index((type_of(actor), 0))) for actor in self.plan.actors)
+        actors = tuple(zip(self.plan.actors, self.first_actors, strict=True))
         return StepShapes(channels, actors, self.swaps, tuple(self.plan.groups))
 
     # -- masks
@@ -114,7 +116,7 @@ class CoverLayout:
     def _network_fields(self) -> list[tuple[int, int, int]]:
         """The index, the offset and the mask of each network that has channels."""
         networks = {cell.variable for cell in self.plan.channels}
-        variables = enumerate(self.plan.system.variables)
+        variables = enumerate(self.plan.full_variables)
         return [(n, self._full.offsets[name], _mask_of(kind)) for n, (name, kind) in variables if n in networks]
 
     def _codes_in(self, network: int, bits: int) -> list[int]:

@@ -1,4 +1,4 @@
-"""The covering search of a system with stubs. It starts again whenever a run contradicts its plan."""
+"""The search of a system with stubs, by covering or by joins. It starts again whenever a run contradicts its plan."""
 
 from __future__ import annotations
 
@@ -8,9 +8,13 @@ from pathlib import Path
 from typing import Any
 
 from quorate.codegen.llvm.jit import CompiledModule
+from quorate.compiler import ir
 from quorate.compiler.stubs import InterpretedAction
 from quorate.language.types import NodeType
+from quorate.search.cover.accesses import CellAccess
+from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.footprints import Footprints
+from quorate.search.cover.local_search import LocalEngine, LocalSearch
 from quorate.search.cover.plan import CoverPlan
 from quorate.search.cover.search import CoveringSearch
 from quorate.search.python_parts.orbits import OrbitChecker
@@ -27,13 +31,13 @@ class _FootprintGrewError(Exception):
     """A run has accessed a cell in a way that the plan does not expect."""
 
 
-class LearningSearch(CoveringSearch):
-    """`validate` may refuse a plan. `find_nodes` returns the symmetric node types, given any newly found asymmetry."""
+class LearningSearch[Engine: LocalEngine](LocalSearch[Engine]):
+    """`make_plan` may refuse. `find_nodes` returns the symmetric node types, given any newly found asymmetry."""
 
     def __init__(
         self,
         runs: Runs,
-        validate: Callable[[CoverPlan], None],
+        make_plan: Callable[[ir.System, dict[int, list[CellAccess]]], CoverPlan],
         initial: Sequence[Sequence[int]],
         find_nodes: Callable[[NotSymmetric | None], Sequence[NodeType]],
         cache_dir: Path | None,
@@ -41,15 +45,13 @@ class LearningSearch(CoveringSearch):
     ) -> None:
         self.runs = runs
         self.footprints = Footprints(runs)
-        self.validate = validate
+        self.make_plan = make_plan
         self.find_nodes = find_nodes
         self._earlier_work = 0
         super().__init__(self._new_plan(), initial, find_nodes(None), cache_dir, *callbacks)
 
     def _new_plan(self) -> CoverPlan:
-        plan = self.footprints.plan()
-        self.validate(plan)
-        return plan
+        return self.make_plan(*self.footprints.for_next_plan())
 
     def _follow(self, plan: CoverPlan, nodes: Sequence[NodeType]) -> None:
         super()._follow(plan, nodes)
@@ -108,3 +110,7 @@ class LearningSearch(CoveringSearch):
             for outcome in run.result
         )
         return run._replace(reads=reads, result=tuple(outcomes))
+
+
+class LearningCoverSearch(LearningSearch[CoverEngine], CoveringSearch):
+    """A covering search of a system with stubs."""

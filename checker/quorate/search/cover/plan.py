@@ -62,6 +62,8 @@ class CoverPlan:
             return find_accesses(system, part) + learned
 
         self.system = system
+        self.full_variables = system.variables
+        """The variables of the exact search's states."""
         self.span_of = span_of
         self.cells = {cell: kind for n in range(len(system.variables)) for cell, kind in cells_of(system, n).items()}
         self.accesses = list(map(accesses_of, system.actions))

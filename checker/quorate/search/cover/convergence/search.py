@@ -11,7 +11,8 @@ from quorate.search.cover.convergence.local_graph import LocalGraph, LocalNode
 from quorate.search.cover.convergence.runs import RunSearch
 from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.engine_setup import TooManyMessagesError
-from quorate.search.cover.search import WORK_PER_SLICE, CoveringSearch
+from quorate.search.cover.local_search import WORK_PER_SLICE
+from quorate.search.cover.search import CoveringSearch
 
 
 class LocalGraphSearch(CoveringSearch):

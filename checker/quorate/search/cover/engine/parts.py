@@ -83,7 +83,7 @@ class TallySet:
     summary: int
 
     def is_subset(self, other: TallySet) -> bool:
-        if self is other:
+        if self is other or self.size == 0:
             return True
         if self.size >= other.size or self.summary & ~other.summary:
             return False

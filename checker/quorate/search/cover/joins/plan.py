@@ -1,0 +1,114 @@
+"""The side conditions of joins, and a system in which the bags and FIFO networks have become channels.
+
+The code of such a system only names the messages that a step receives, sends and discards, and the links that it
+clears. The engine applies these to its joined networks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from typing import Any
+
+from quorate.compiler import ir
+from quorate.compiler.ir_walk import child_nodes, map_children
+from quorate.compiler.losses import reads_networks, with_idle_losses
+from quorate.data.errors import Span
+from quorate.language.types import MapType, NetworkType, Type, UnionType, loss_actions
+from quorate.language.types.networks import SparseSetType
+from quorate.search.cover.accesses import CellAccess
+from quorate.search.cover.plan import CoverPlan, is_at_actor, type_of
+
+MAX_LINKS = 256
+
+
+class CannotJoinError(Exception):
+    """Some code uses a bag or a FIFO network in a way that joins do not handle."""
+
+
+class JoinPlan(CoverPlan):
+    """The plan for a system whose networks prune no step. Raises CannotJoinError.
+
+    `declared` may have networks that prune or duplicate. `networks` has the bags and FIFO networks among them, by
+    index. `cleared` maps each variable that is added to the system to the network whose links are sent on it.
+    """
+
+    def __init__(
+        self,
+        system: ir.System,
+        declared: Mapping[str, Type],
+        span_of: Callable[[str], Span | None],
+        footprints: Mapping[int, list[CellAccess]],
+    ) -> None:
+        kinds = enumerate(declared.values())
+        self.networks = {n: kind for n, kind in kinds if isinstance(kind, NetworkType) and kind.form != "set"}
+        names = [system.variables[index][0] for index in self.networks]
+        rewriter = _ChannelRewriter(system, self.networks)
+        losses = loss_actions({name: declared[name] for name in names})
+        # The sets of a lossy queue include its losses, and a network with fewer messages in a bag is always included.
+        actions = [action for action in with_idle_losses(system, declared).actions if action.name not in losses]
+        system = replace(system, actions=tuple(actions), temporal=())
+        learned = {access.cell.variable for accesses in footprints.values() for access in accesses}
+        if reads_networks(system, names) or not learned.isdisjoint(self.networks):
+            raise CannotJoinError
+        rewritten = replace(system, variables=tuple(rewriter.variables), actions=rewriter.rewrite(system.actions))
+        as_sets = {
+            name: NetworkType(kind.parts[0].options, "set", kind, loss=False)
+            for index, (name, kind) in enumerate(rewriter.variables)
+            if index in self.networks or index in rewriter.cleared
+        }
+        super().__init__(rewritten, {**declared, **as_sets}, span_of, footprints)
+        self.full_variables = system.variables
+        self.cleared = rewriter.cleared
+        self.tallies = []
+        links = sum(kind.contents.parts[0].cardinality for kind in self.networks.values() if kind.form == "fifo")
+        if not self.reduces_whole(as_sets) or links > MAX_LINKS:
+            raise CannotJoinError
+
+    def wide_actions(self) -> set[int]:
+        """Return the actions that access cells of other nodes, which no handler does."""
+
+        def foreign_cells(number: int) -> set[tuple[Any, ...]]:
+            actor = self.actors[number]
+            accesses = (access for access in self.accesses[number] if self.owner_type(access.cell) is not None)
+            return {(type_of(actor), access.cell) for access in accesses if not is_at_actor(access, actor)}
+
+        actions = self.system.actions
+        handlers = (number for number, action in enumerate(actions) if action.receives is not None)
+        usual = set[tuple[Any, ...]]().union(*map(foreign_cells, handlers))
+        return {number for number in range(len(actions)) if foreign_cells(number) - usual}
+
+
+class _ChannelRewriter:
+    """The `variables` of a system in which each of the `networks` is a set, and its code for these."""
+
+    def __init__(self, system: ir.System, networks: Mapping[int, NetworkType]) -> None:
+        self.networks = networks
+        self.variables = list(system.variables)
+        self.cleared: dict[int, int] = {}
+        for index, network in networks.items():
+            name = self.variables[index][0]
+            self.variables[index] = name, SparseSetType(network.union, capacity=1)
+            if isinstance(network.contents, MapType):
+                links = network.contents.key_type
+                union = links if isinstance(links, UnionType) else UnionType((links,))
+                self.cleared[len(self.variables)] = index
+                self.variables.append((f"cleared links of {name}", SparseSetType(union, capacity=1)))
+
+    def _update(self, variable: int, operator: str, item: ir.Expr, site: int) -> ir.Update:
+        kind = self.variables[variable][1]
+        element = item if item.type == kind.parts[0] else ir.Convert(kind.parts[0], item, ir.NO_SITE)
+        return ir.Update(ir.Target(kind, variable, ()), operator, (element,), site)
+
+    def rewrite(self, node: Any) -> Any:
+        match node:
+            case ir.Variable(_, index) if index in self.networks:
+                return replace(node, type=self.variables[index][1])
+            case ir.Update(ir.Target(_, index), "add" | "append" | "discard", (item,)) if index in self.networks:
+                return self._update(index, "discard" if node.operator == "discard" else "add", item, node.site)
+            case ir.Update(ir.Target(_, index, ((link, _),)), "clear") if index in self.networks:
+                [variable] = (added for added, network in self.cleared.items() if network == index)
+                return self._update(variable, "add", link, node.site)
+            case ir.Target(_, index) if index in self.networks:
+                raise CannotJoinError
+        return map_children(node, self.rewrite) if child_nodes(node) else node
