@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Set
 from functools import cached_property
 from typing import TYPE_CHECKING, ClassVar
 
@@ -113,6 +113,10 @@ class SearchEngine(ABC):
 
     @abstractmethod
     def close(self) -> None: ...
+
+    def has_witnesses(self, goals: Set[int]) -> bool:
+        """Return True if a running search has reached all of some goals. `stats` then has their witnesses."""
+        return self.stats.witnesses.keys() >= goals
 
     # -- findings that only some searches have
 

@@ -71,23 +71,29 @@ def validate_cover_model(build: ModelBuild, selected: Sequence[Property]) -> Non
         hint = f"add {shell.join_command(only)}, or {USE_EXACT}" if only else USE_EXACT
         obstacle = next(filter(None, (_obstacle(build, prop) for prop in selected)))
         raise UsageError(f"--strategy cover cannot decide {join_names(others)}: {obstacle}", hint=hint)
-    for name, kind in build.model._meta.variables.items():
-        if version_types(kind):
-            raise refusal(f"the Version in {name}", declaration_span(build.model, name))
     fallback = build.fallback(selected)
     if fallback is not None and fallback.system.temporal:
         raise refusal("liveness beside code that runs in CPython", None)
-    # The warnings about these two need the states and the condition coverage of the exact search.
+    # The warning about stuck messages needs the states of the exact search.
     if (late := build.model._meta.late_bound) is not None:
         raise refusal("late=", late.span)
-    for site in (build.system(selected) if fallback is None else fallback.system).sites:
-        if site.kind.startswith(UNCAUGHT):
-            raise refusal("a transaction that may end in an uncaught error", site.span)
+    validate_cover_code(build.model, build.system(selected) if fallback is None else fallback.system)
     if sparse_networks(build.model):
         plan = first_plan(build, selected)
         validate_plan(build.model, plan)
         if plan.system.temporal:
             validate_plan(build.model, local_graph_plan(build.model, build.system(selected)))
+
+
+def validate_cover_code(model: Model, system: ir.System) -> None:
+    """Raise UsageError for a construct that neither covering nor joins support."""
+    for name, kind in model._meta.variables.items():
+        if version_types(kind):
+            raise refusal(f"the Version in {name}", declaration_span(model, name))
+    # The warning about such an error needs the condition coverage of the exact search.
+    for site in system.sites:
+        if site.kind.startswith(UNCAUGHT):
+            raise refusal("a transaction that may end in an uncaught error", site.span)
 
 
 def validate_plan(model: Model, plan: CoverPlan) -> None:

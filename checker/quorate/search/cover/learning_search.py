@@ -27,7 +27,7 @@ WORK_PER_RUN = 600
 WORK_PER_PLAN = 100_000
 
 
-class _FootprintGrewError(Exception):
+class FootprintGrewError(Exception):
     """A run has accessed a cell in a way that the plan does not expect."""
 
 
@@ -76,7 +76,7 @@ class LearningSearch[Engine: LocalEngine](LocalSearch[Engine]):
     def run(self, max_stored: int, work: int = sys.maxsize) -> bool:
         try:
             is_complete = super().run(max_stored, work)
-        except (_FootprintGrewError, NotSymmetric) as error:
+        except (FootprintGrewError, NotSymmetric) as error:
             nodes = self.find_nodes(error) if isinstance(error, NotSymmetric) else self.nodes
             self._earlier_work = self.work + WORK_PER_PLAN
             self._follow(self._new_plan(), nodes)
@@ -101,7 +101,7 @@ class LearningSearch[Engine: LocalEngine](LocalSearch[Engine]):
         # The engine then ends its slice in time, so that other searches get their turns.
         self.engine.parts.code.work += WORK_PER_RUN * (self.runs.count - earlier_runs)
         if self.footprints.note(table, key, run):
-            raise _FootprintGrewError
+            raise FootprintGrewError
         reads = tuple(convert(mask, self.runs.state_bits, local_bits, layout.to_local) for mask in run.reads)
         if not isinstance(run.result, tuple):
             return run._replace(reads=reads)

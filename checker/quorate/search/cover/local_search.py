@@ -100,7 +100,7 @@ class LocalSearch[Engine: LocalEngine](ABC):
     def covers(self, state: Sequence[int]) -> bool:
         """Return True if the stored states stand for a packed state of the model."""
 
-    def _link(self, code: CompiledModule) -> None:
+    def _link(self, code: CompiledModule) -> None:  # noqa: B027
         """Connect the stubs in the model's code to their tables. Here there are none."""
 
     @property

@@ -20,6 +20,7 @@ from quorate.data.results import SideMethod
 from quorate.data.verdict import Violated
 from quorate.language.properties.base import Property
 from quorate.search.limits import StopAtLimit
+from quorate.search.options import SearchOptions
 
 
 class CoveringEngine(SideEngine):
@@ -78,12 +79,15 @@ class CoveringEngine(SideEngine):
         exact = self.exact
         return exact.build, tuple(prop for prop in exact.selected if can_cover(exact.build, prop))
 
+    def _new_run(self, options: SearchOptions) -> CoverRun:
+        return CoverRun(*self._subject(), options, beside=self.exact.kernel)
+
     def _start(self) -> CoverRun | None:
         """Return None for a failure in the initial states. A related model may have more than the declared one, whose
         failures the exact search reports."""
         exact = self.exact
         try:
-            run = CoverRun(*self._subject(), replace(exact.options, on_progress=None), beside=exact.kernel)
+            run = self._new_run(replace(exact.options, on_progress=None))
         except LoadError, UsageError:
             return None
         if run.initial.violations:

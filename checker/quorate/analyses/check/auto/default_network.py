@@ -16,7 +16,8 @@ from dataclasses import replace
 from quorate.analyses.check.auto.covering import CoveringEngine
 from quorate.analyses.check.auto.related_models import (
     consuming_networks,
-    may_be_default,
+    needs_complete_search,
+    overflow_advice,
     replay_as_declared,
     without_bounds,
 )
@@ -30,13 +31,12 @@ from quorate.compiler.compile import compile_inits
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.losses import reads_networks
 from quorate.data.errors import QuorateError
-from quorate.data.reasons.size_advice import PruneWhenFull, SizeAdvice
+from quorate.data.reasons.size_advice import SizeAdvice
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated
 from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.model import Model
-from quorate.language.networks import PruningNetworkType
 from quorate.language.properties.base import Property
 from quorate.language.state import State, value_to_data
 from quorate.language.transform.generated_steps import step_label
@@ -77,7 +77,7 @@ def _as_default(build: ModelBuild, names: tuple[str, ...], selected: tuple[str, 
 
 def _if_monotone(declared: ModelBuild, names: tuple[str, ...], selected: tuple[str, ...]) -> ModelBuild | None:
     build = without_bounds(declared, names, as_default=True)
-    properties = _properties_of(build, selected)
+    properties = properties_of(build, selected)
     if not covering_applies(build, properties):
         return None
     system = build.system(properties)
@@ -92,7 +92,7 @@ def _only_sends(system: ir.System, networks: Collection[str]) -> bool:
     return all(isinstance(node, ir.Update) and node.operator == "add" for node in own)
 
 
-def _properties_of(build: ModelBuild, names: Iterable[str]) -> tuple[Property, ...]:
+def properties_of(build: ModelBuild, names: Iterable[str]) -> tuple[Property, ...]:
     own = {prop.name: prop for prop in build.model._meta.model_properties()}
     return tuple(own[name] for name in names)
 
@@ -106,7 +106,7 @@ class DefaultNetworkEngine(CoveringEngine):
     def _subject(self) -> tuple[ModelBuild, tuple[Property, ...]]:
         build = default_network_build(self.exact)
         assert build is not None
-        return build, _properties_of(build, _safety_names(self.exact))
+        return build, properties_of(build, _safety_names(self.exact))
 
     def _advance(self) -> CoverRun | None:
         if self._holds:
@@ -115,7 +115,7 @@ class DefaultNetworkEngine(CoveringEngine):
             return self._pass_if_goals_are_reached()
         winner = super()._advance()
         # However deep this search gets, only the exact one can find what needs the declared network.
-        self.is_reducing &= self.work > WORK_BEFORE_BOOST and self._can_pass()
+        self.is_reducing &= self.work > WORK_BEFORE_BOOST and not needs_complete_search(self.exact)
         return winner
 
     def _use(self, run: CoverRun, space: CoveredSpace) -> CoverRun | None:
@@ -129,16 +129,10 @@ class DefaultNetworkEngine(CoveringEngine):
             for witness in (item.witness for item in declared if item.witness is not None):
                 self._answer(item for item in replay_as_declared(self.exact, witness).results if item.witness)
         self._holds = space.is_complete and not failures
-        if not self._holds or not self._can_pass():
+        if not self._holds or needs_complete_search(self.exact):
             self.close()
             return None
         return self._pass_if_goals_are_reached()
-
-    def _can_pass(self) -> bool:
-        """Return True if the check selects nothing that needs a complete exact search."""
-        exact = self.exact
-        has_other_subjects = exact.options.deadlock or any(prop.is_temporal for prop in exact.selected)
-        return not has_other_subjects and not self._overflowing_networks()
 
     def _replay_failure(self, trace: Trace) -> None:
         steps, last, results = replay_as_declared(self.exact, trace)
@@ -147,10 +141,6 @@ class DefaultNetworkEngine(CoveringEngine):
         elif self._obstacle is None and last is not None and steps + 1 < len(trace.steps):
             cause = _why_impossible(self.exact.model, trace, steps + 1, last)
             self._obstacle = f"The default network does not help: its counterexample does not replay, {cause}."
-
-    def _overflowing_networks(self) -> list[str]:
-        networks = consuming_networks(self.exact.model)
-        return [name for name, kind in networks.items() if not isinstance(kind, PruningNetworkType)]
 
     def _pass_if_goals_are_reached(self) -> CoverRun | None:
         exact = self.exact
@@ -178,10 +168,7 @@ class DefaultNetworkEngine(CoveringEngine):
     def advise(self, advice: SizeAdvice) -> SizeAdvice:
         if self._obstacle is not None:
             return replace(advice, obstacle=self._obstacle)
-        networks = self._overflowing_networks()
-        if not self._holds or not networks or any(may_be_default(self.exact.model, name) for name in networks):
-            return advice
-        return replace(advice, obstacle=None, edits=(PruneWhenFull(tuple(networks)),))
+        return overflow_advice(self.exact.model, advice) if self._holds else advice
 
 
 def _why_impossible(model: Model, trace: Trace, position: int, state: State) -> str:

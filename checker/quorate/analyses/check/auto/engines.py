@@ -8,6 +8,7 @@ from functools import cached_property, partial
 
 from quorate.analyses.check.auto.covering import CoveringEngine
 from quorate.analyses.check.auto.default_network import DefaultNetworkEngine, default_network_build
+from quorate.analyses.check.auto.joins import JoinsEngine, may_join
 from quorate.analyses.check.auto.side_engine import SideEngine
 from quorate.analyses.check.auto.smaller_sizes import KINDS_WITHOUT_LASSOS, SmallerSizesEngine
 from quorate.analyses.check.auto.work import GRAPH_FACTOR, SECOND, work_of_steps
@@ -94,6 +95,7 @@ def side_engines(exact: Exploration, answers: dict[str, PropertyResult], stack: 
     kinds: dict[type[SideEngine], bool] = {
         CoveringEngine: _can_cover_some_property(exact),
         DefaultNetworkEngine: default_network_build(exact) is not None,
+        JoinsEngine: may_join(exact),
         SmallerSizesEngine: _can_search_smaller_sizes(exact),
         _WalkEngine: bool(exact.initial.states) and not exact.options.keep_going,
         _CycleEngine: any(prop.is_temporal for prop in exact.selected),

@@ -14,7 +14,7 @@ from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from quorate.analyses.check.auto.work import SECOND, SearchMeter
+from quorate.analyses.check.auto.work import SECOND, CoverMeter, SearchMeter
 from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.reasons.size_advice import SizeAdvice
 from quorate.data.results import CheckResult, PropertyResult
@@ -30,6 +30,7 @@ HEAD_START = 1 * SECOND
 SHARES = {
     "covering": 0.6,
     "covering on the default network": 0.5,
+    "joins": 0.5,
     "a search of a smaller size": 0.3,
     "random walks": 0.12,
     "the partial graph": 0.08,
@@ -54,7 +55,7 @@ class Portfolio:
     def __init__(self, exact: Exploration, conclude: Callable[[SearchRun[Any]], CheckResult]) -> None:
         self.exact = exact
         self.conclude = conclude
-        self.meter = SearchMeter(exact.search)
+        self.meter = self._new_meter()
         self.stack = ExitStack()
         self.engines: list[SideEngine] | None = None
         self.answers: dict[str, PropertyResult] = {}
@@ -64,6 +65,15 @@ class Portfolio:
         """True once the exact search has released its memory."""
         self.shared: float = -HEAD_START
         """The work of which each engine has been granted its share."""
+
+    def _new_meter(self) -> Any:
+        return SearchMeter(self.exact.search)
+
+    def _new_engines(self) -> list[SideEngine]:
+        # Imported lazily, because most searches end within their head start.
+        from quorate.analyses.check.auto.engines import side_engines
+
+        return side_engines(self.exact, self.answers, self.stack)
 
     def run(self) -> CheckResult:
         self.exact.search.on_block = self._between_blocks
@@ -132,14 +142,13 @@ class Portfolio:
 
     def _running(self) -> list[SideEngine]:
         if self.engines is None:
-            # Imported lazily, because most searches end within their head start.
-            from quorate.analyses.check.auto.engines import side_engines
-
-            self.engines = side_engines(self.exact, self.answers, self.stack)
+            self.engines = self._new_engines()
         return [engine for engine in self.engines if engine.is_running]
 
     def _catch_up(self, shared: float, memory: float) -> None:
         for engine in self._running():
+            if engine.is_held_back(self._running()):
+                continue
             is_boosted = engine.method != "a search of a smaller size" or self.is_alone
             granted = SHARES[engine.method] * (shared if is_boosted else self.meter.total - HEAD_START)
             while engine.is_running and engine.work < granted and engine.memory_bytes < memory:
@@ -150,3 +159,15 @@ class Portfolio:
                 is_violated = any(isinstance(item.verdict, Violated) for item in self.answers.values())
                 if is_violated and not self.exact.options.keep_going:
                     raise StopAtLimit(StoppedAtViolation())
+
+
+class CoverPortfolio(Portfolio):
+    """The policy of `strategy="cover"` for bags and queues: covering leads, and joins run beside it."""
+
+    def _new_meter(self) -> Any:
+        return CoverMeter(self.exact.search)
+
+    def _new_engines(self) -> list[SideEngine]:
+        from quorate.analyses.check.auto.joins import JoinsEngine, may_join
+
+        return [self.stack.enter_context(closing(JoinsEngine(self.exact, self.answers)))] * may_join(self.exact)

@@ -6,10 +6,11 @@ from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
 from dataclasses import replace
 from itertools import groupby
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import UsageError
+from quorate.data.reasons.size_advice import PruneWhenFull, SizeAdvice
 from quorate.data.results import PropertyResult
 from quorate.data.trace import StepData, Trace
 from quorate.execution.conditions import ConditionError, violated_constraint
@@ -17,12 +18,12 @@ from quorate.execution.divergence.versioned_step import VersionedStep
 from quorate.execution.explanation.explain_violation import with_notes
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action
 from quorate.language.model import Model, derive_model
-from quorate.language.networks import Network
+from quorate.language.networks import Network, PruningNetworkType
 from quorate.language.properties.base import Property
 from quorate.language.state import State, value_to_data
 from quorate.language.types import NetworkType, loss_actions
 from quorate.search.bfs import BreadthFirstSearch
-from quorate.search.exploration import Exploration
+from quorate.search.exploration import Exploration, SearchRun
 from quorate.search.limits import run_until_stopped
 from quorate.search.liveness.run_replay import RunReplay
 from quorate.search.options import SearchOptions
@@ -43,6 +44,24 @@ def may_be_default(model: Model, name: str) -> bool:
     """Return True if some parameter values make a network the default one, which rejects `late=` and pruning."""
     declared = model._declared[name]
     return isinstance(declared, Network) and declared._may_be_set
+
+
+def _overflowing_networks(model: Model) -> list[str]:
+    return [name for name, kind in consuming_networks(model).items() if not isinstance(kind, PruningNetworkType)]
+
+
+def needs_complete_search(run: SearchRun[Any]) -> bool:
+    """Return True if a check has to decide deadlock, liveness or an overflow, which no related model shows."""
+    has_other_subjects = run.options.deadlock or any(prop.is_temporal for prop in run.selected)
+    return has_other_subjects or bool(_overflowing_networks(run.model))
+
+
+def overflow_advice(model: Model, advice: SizeAdvice) -> SizeAdvice:
+    """Add the option that accepts the capacities as bounds, for a model whose invariants are known to hold."""
+    networks = _overflowing_networks(model)
+    if not networks or any(may_be_default(model, name) for name in networks):
+        return advice
+    return replace(advice, obstacle=None, edits=(PruneWhenFull(tuple(networks)),))
 
 
 def with_members(build: ModelBuild, members: Mapping[str, object]) -> ModelBuild:

@@ -1,9 +1,9 @@
 """A model without the code that removes messages, and without the conjuncts of guards that read its networks.
 
-The relaxed model omits each `clear` and `discard`, but evaluates their arguments. It also omits each conjunct of a
-`require`, a `within` or a constraint that may read a network. If such a conjunct has no effect, cannot raise an error,
-and serves only as that guard, each step and each error of the declared model remains. A later conjunct or statement
-may now raise further errors, which count only if they replay.
+The relaxed model omits each `discard`, and each `clear` unless the queues stay, but evaluates their arguments. It also
+omits each conjunct of a `require`, a `within` or a constraint that may read a network. If such a conjunct has no
+effect, cannot raise an error, and serves only as that guard, each step and each error of the declared model remains. A
+later conjunct or statement may now raise further errors, which count only if they replay.
 
 The source is rewritten, because covering replays its paths in CPython. The conditions are checked on the IR of a
 *probe*, in which each omitted conjunct `c` is `all(c for _ in range(len(self.net)))`. The compiler accepts no effect
@@ -34,16 +34,18 @@ from quorate.language.source.scopes import nonlocal_value
 from quorate.language.transform.generated_functions import compile_function
 
 
-def relaxed_build(build: ModelBuild, networks: tuple[str, ...], selected: Collection[str]) -> ModelBuild | None:
+def relaxed_build(
+    build: ModelBuild, networks: tuple[str, ...], selected: Collection[str], *, keeps_clear: bool = False
+) -> ModelBuild | None:
     """Return the relaxed model, or None if nothing is omitted or a run may be lost. The caller must check that no
     read of the `networks` remains. `selected` names properties. Raises LoadError if the probe does not compile."""
     # Faults and scenarios wrap the actions as declared, and would not wrap an override.
     if build.model._action_rewrites:
         return None
-    probe = _Rewriter(build, networks, is_probe=True)
+    probe = _Rewriter(build, networks, is_probe=True, keeps_clear=keeps_clear)
     if not probe.overrides or not _keeps_every_run(probe, selected):
         return None
-    return with_members(build, _Rewriter(build, networks, is_probe=False).overrides)
+    return with_members(build, _Rewriter(build, networks, is_probe=False, keeps_clear=keeps_clear).overrides)
 
 
 def _keeps_every_run(probe: _Rewriter, selected: Collection[str]) -> bool:
@@ -82,10 +84,11 @@ def _reads_only_in(
 class _Rewriter(ast.NodeTransformer):
     """The `overrides` of the methods that change in the relaxed model or in its probe."""
 
-    def __init__(self, build: ModelBuild, networks: tuple[str, ...], *, is_probe: bool) -> None:
+    def __init__(self, build: ModelBuild, networks: tuple[str, ...], *, is_probe: bool, keeps_clear: bool) -> None:
         self.build = build
         self.networks = networks
         self.is_probe = is_probe
+        self.removals = ("discard",) if keeps_clear else ("clear", "discard")
         self.overrides: dict[str, FunctionType] = {}
         self.guards: set[Span] = set()
         """The locations of the probe's conditions for the omitted conjuncts."""
@@ -129,8 +132,8 @@ class _Rewriter(ast.NodeTransformer):
         if any(isinstance(part, ast.NamedExpr | ast.Starred) for part in ast.walk(node)):
             return node
         match node.value:
-            case ast.Call(ast.Attribute(ast.Attribute(ast.Name(owner), name), "clear" | "discard")) as call:
-                if owner == self._receiver and name in self.networks:
+            case ast.Call(ast.Attribute(ast.Attribute(ast.Name(owner), name), method)) as call:
+                if owner == self._receiver and name in self.networks and method in self.removals:
                     arguments = [*call.args, *(keyword.value for keyword in call.keywords)]
                     return [*map(_evaluation_of, arguments), ast.copy_location(ast.Pass(), node)]
             case ast.Call(ast.Name(name) as guard, [condition], []):

@@ -34,6 +34,10 @@ class SideEngine:
         self.is_crowded_out = False
         """True if it ran out of memory while the exact search held a part of it."""
 
+    def is_held_back(self, engines: Iterable[SideEngine]) -> bool:
+        """Return True if one of the other engines should have its turns first."""
+        return False
+
     def take_turn(self, *, is_alone: bool) -> CoverRun | None:
         """Work for a moment. Return a search whose result ends the check, if there is one. `is_alone` is true once the
         exact search has released its memory. Raises StopAtLimit at the time limit, and KeyboardInterrupt."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from quorate.codegen.kernel import Kernel
 from quorate.search.bfs import BreadthFirstSearch
 
@@ -16,6 +18,7 @@ PER_CANONICAL_WORD = 25
 MAX_CANONICAL_WORDS = 20
 """A wider state is mostly an empty bitset of messages."""
 PER_COVERING_UNIT = 500
+LEADING_COVERING_FACTOR = 8
 GRAPH_FACTOR = 6
 """How much more than its search a state graph costs, with its edges and cycles."""
 
@@ -53,4 +56,16 @@ class SearchMeter:
             if search.canonicalizer is not None:
                 words = min(search.kernel.layout.words, MAX_CANONICAL_WORDS)
                 self.total += states * fan_out * (PER_CANONICAL_FORM + PER_CANONICAL_WORD * words)
+        return self.total
+
+
+class CoverMeter:
+    """The `total` work of a leading covering search. It does not reduce bags and queues, so joins get far more."""
+
+    def __init__(self, search: Any) -> None:
+        self.search = search
+        self.total = 0.0
+
+    def read(self) -> float:
+        self.total = max(self.total, LEADING_COVERING_FACTOR * PER_COVERING_UNIT * self.search.work)
         return self.total

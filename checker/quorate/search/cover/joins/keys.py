@@ -29,6 +29,7 @@ class JoinKey:
     is_stale: bool = False
     first_edge: KeyEdge | None = None
     dropped: int = 0
+    depth: Small = 0
     waits: Small = 0
     potential: Small = 0
     ranking: Small = 0

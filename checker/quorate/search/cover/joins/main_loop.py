@@ -33,7 +33,8 @@ class InitialNetwork:
 class JoinEngine:
     """One search. It has an *alarm* once a property or a step may fail, which need not be a real violation.
 
-    The first `viewing_actors` have views of their own nodes only. `key` is being expanded in a `phase`.
+    The graph of views has those of the first `viewing_actors`. `has_grown` is true if the expansion in this `phase` has
+    changed its own key's network.
     """
 
     parts: StateParts
@@ -47,12 +48,16 @@ class JoinEngine:
     successor: Words
     initial: list[InitialNetwork] = field(default_factory=list)
     has_alarm: bool = False
+    is_alarmed: bool = False
+    """True once an alarm is final."""
     has_repaired: bool = False
     has_grown: bool = False
     has_inner_edge: bool = False
     phase: int = 0
     passes: int = 0
     stored: int = 0
+    generated: int = 0
+    depth: int = 0
     expansions: int = 0
     next_review: int = 0
     ranked_edges: int = 0
@@ -75,6 +80,7 @@ class JoinEngine:
             if self.passes == 0 or (self.has_alarm and may_be_invented):
                 self.start_pass()
             elif self.has_alarm:
+                self.is_alarmed = True
                 return False
             elif self.frontier.size and self.expansions < self.next_review:
                 self.expand_next()
@@ -214,6 +220,7 @@ class JoinEngine:
 
     def offer(self, effect: StepEffect, target: JoinKey, permutation: int, source: JoinKey | None) -> bool:
         """Join the network after a step into that of its target. Return False if the capacity prunes the step."""
+        self.generated += 1
         effect.is_tried = True
         is_new = target.network.room == 0
         if not target.is_pruned and not self.successors.offer(effect, target, permutation):
@@ -223,6 +230,9 @@ class JoinEngine:
         if target.is_pruned or not (is_new or self.successors.join.has_grown):
             return True
         self.stored += is_new
+        if is_new and source is not None:
+            target.depth = source.depth + 1
+            self.depth += target.depth > self.depth
         if target is source and self.phase == INNER:
             self.has_grown = True
         else:

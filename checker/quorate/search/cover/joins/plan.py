@@ -6,14 +6,15 @@ clears. The engine applies these to its joined networks.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Set
 from dataclasses import replace
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import child_nodes, map_children
+from quorate.compiler.ir_walk import child_nodes, map_children, read_set
 from quorate.compiler.losses import reads_networks, with_idle_losses
-from quorate.data.errors import Span
+from quorate.compiler.stubs import InterpretedAction, InterpretedCondition
+from quorate.data.errors import Span, UsageError
 from quorate.language.types import MapType, NetworkType, Type, UnionType, loss_actions
 from quorate.language.types.networks import SparseSetType
 from quorate.search.cover.accesses import CellAccess
@@ -22,12 +23,22 @@ from quorate.search.cover.plan import CoverPlan, is_at_actor, type_of
 MAX_LINKS = 256
 
 
-class CannotJoinError(Exception):
-    """Some code uses a bag or a FIFO network in a way that joins do not handle."""
+def without_network_readers(
+    properties: Iterable[ir.PropertyIR], networks: Set[int], footprints: Mapping[int, list[CellAccess]]
+) -> tuple[ir.PropertyIR, ...]:
+    """Return the properties that are not known to read one of the `networks`."""
+
+    def variables_read(prop: ir.PropertyIR) -> set[int]:
+        if isinstance(prop, InterpretedCondition):
+            return {access.cell.variable for access in footprints.get(prop.table, [])}
+        return read_set(prop)
+
+    return tuple(prop for prop in properties if networks.isdisjoint(variables_read(prop)))
 
 
 class JoinPlan(CoverPlan):
-    """The plan for a system whose networks prune no step. Raises CannotJoinError.
+    """The plan for a system whose networks prune no step. It omits the properties that read a bag or a queue, and
+    raises UsageError if other code does.
 
     `declared` may have networks that prune or duplicate. `networks` has the bags and FIFO networks among them, by
     index. `cleared` maps each variable that is added to the system to the network whose links are sent on it.
@@ -47,10 +58,13 @@ class JoinPlan(CoverPlan):
         losses = loss_actions({name: declared[name] for name in names})
         # The sets of a lossy queue include its losses, and a network with fewer messages in a bag is always included.
         actions = [action for action in with_idle_losses(system, declared).actions if action.name not in losses]
-        system = replace(system, actions=tuple(actions), temporal=())
-        learned = {access.cell.variable for accesses in footprints.values() for access in accesses}
+        properties = without_network_readers(system.properties, self.networks.keys(), footprints)
+        system = replace(system, actions=tuple(actions), properties=properties, temporal=())
+        parts = (*actions, *system.constraints)
+        tables = (part.table for part in parts if isinstance(part, InterpretedAction | InterpretedCondition))
+        learned = {access.cell.variable for table in tables for access in footprints.get(table, [])}
         if reads_networks(system, names) or not learned.isdisjoint(self.networks):
-            raise CannotJoinError
+            raise UsageError("joins need code that does not read a bag or a queue")
         rewritten = replace(system, variables=tuple(rewriter.variables), actions=rewriter.rewrite(system.actions))
         as_sets = {
             name: NetworkType(kind.parts[0].options, "set", kind, loss=False)
@@ -63,7 +77,7 @@ class JoinPlan(CoverPlan):
         self.tallies = []
         links = sum(kind.contents.parts[0].cardinality for kind in self.networks.values() if kind.form == "fifo")
         if not self.reduces_whole(as_sets) or links > MAX_LINKS:
-            raise CannotJoinError
+            raise UsageError("the messages have too many bits, types or links for joins")
 
     def wide_actions(self) -> set[int]:
         """Return the actions that access cells of other nodes, which no handler does."""
@@ -110,5 +124,5 @@ class _ChannelRewriter:
                 [variable] = (added for added, network in self.cleared.items() if network == index)
                 return self._update(variable, "add", link, node.site)
             case ir.Target(_, index) if index in self.networks:
-                raise CannotJoinError
+                raise UsageError("joins need code that only sends, discards and clears messages")
         return map_children(node, self.rewrite) if child_nodes(node) else node

@@ -91,9 +91,8 @@ class NetworkSuccessors:
             if has_bit(self.excluded, mail_at(queues.alphabet.values, index).source_place):
                 self.selected.append(queues.alphabet.values[index])
         if self.selected:
-            self.received[link] = reinterpret(
-                self.algebra.avoiding(queues, self.algebra.parts.tally_set(self.selected))
-            )
+            excluded = self.algebra.parts.tally_set(self.selected)
+            self.received[link] = reinterpret(self.algebra.avoiding(queues, excluded))
         return self.received[link] != 0
 
     def sends_live(self, effect: StepEffect, key: JoinKey) -> bool:

@@ -1,0 +1,115 @@
+"""Joins beside the leading search. They only prove: after an alarm, the other engines continue without them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import Any
+
+from quorate.analyses.check.auto.covering import CoveringEngine
+from quorate.analyses.check.auto.default_network import WAITING_WORK, DefaultNetworkEngine, properties_of
+from quorate.analyses.check.auto.related_models import (
+    consuming_networks,
+    needs_complete_search,
+    overflow_advice,
+    without_bounds,
+)
+from quorate.analyses.check.auto.relaxation import relaxed_build
+from quorate.analyses.check.auto.side_engine import SideEngine
+from quorate.analyses.check.auto.work import SECOND
+from quorate.analyses.cover.joined_space import JoinedSpace, JoinRun, plan_joins
+from quorate.analyses.cover.refusals import validate_cover_code
+from quorate.analyses.cover.space import CoverRun
+from quorate.compiler.build import ModelBuild
+from quorate.data.errors import UsageError
+from quorate.data.reasons.size_advice import SizeAdvice
+from quorate.data.results import CheckResult, PropertyResults
+from quorate.data.verdict import Holds, HoldsWithinBounds
+from quorate.language.properties.base import Property
+from quorate.search.cover.joins.plan import without_network_readers
+from quorate.search.exploration import SearchRun
+from quorate.search.options import SearchOptions
+
+EARLY_WORK = 2 * SECOND
+"""The default network is faster where it suffices, so it runs alone for this much work."""
+WORK_BEFORE_BOOST = 1 * SECOND
+
+
+def may_join(leader: SearchRun[Any]) -> bool:
+    # The check for a cycle of locks is compiled as an invariant, but only the exact search reports it.
+    has_subject = not leader.selected or any(prop.is_any_invariant for prop in leader.selected)
+    return has_subject and bool(consuming_networks(leader.model)) and leader.compiled == leader.selected
+
+
+def _relaxed_subject(leader: SearchRun[Any]) -> tuple[ModelBuild, tuple[Property, ...]]:
+    """Return the model that joins search, and its properties. Raises QuorateError if there is none."""
+    networks = tuple(consuming_networks(leader.model))
+    system = leader.kernel.system
+    validate_cover_code(leader.model, system)
+    indices = {index for index, (name, _) in enumerate(system.variables) if name in networks}
+    names = tuple(prop.name for prop in without_network_readers(system.properties, indices, {}))
+    build = without_bounds(leader.build, networks, as_default=False)
+    if build.fallback(properties_of(build, names)) is None:
+        try:
+            plan_joins(leader.model, build.system(properties_of(build, names)), {})
+        except UsageError:
+            if (relaxed := relaxed_build(leader.build, networks, names, keeps_clear=True)) is None:
+                raise
+            build = without_bounds(relaxed, networks, as_default=False)
+    return build, properties_of(build, names)
+
+
+class JoinsEngine(CoveringEngine):
+    method = "joins"
+    _proof: JoinedSpace | None = None
+
+    def is_held_back(self, engines: Iterable[SideEngine]) -> bool:
+        rivals = (engine for engine in engines if isinstance(engine, DefaultNetworkEngine) and engine.is_running)
+        return any(rival.work < EARLY_WORK for rival in rivals)
+
+    def _new_run(self, options: SearchOptions) -> CoverRun:
+        return JoinRun(self.exact, *_relaxed_subject(self.exact), options)
+
+    def _advance(self) -> CoverRun | None:
+        if self._proof is not None:
+            self.work += WAITING_WORK
+            return self._pass_if_goals_are_reached(self._proof)
+        invariants = [prop.name for prop in self.exact.selected if prop.is_any_invariant]
+        if invariants and all(name in self.answers for name in invariants):
+            self.close()
+            return None
+        winner = super()._advance()
+        is_promising = self._proof is None and self.work > WORK_BEFORE_BOOST
+        self.is_reducing = is_promising and not needs_complete_search(self.exact)
+        return winner
+
+    def _use(self, run: CoverRun, space: Any) -> CoverRun | None:
+        self._proof = space
+        results = run.finish(None).verdicts.replay_safety(deadlock=False).declared
+        passed = [item for item in results if isinstance(item.verdict, Holds | HoldsWithinBounds)]
+        self._answer(item for item in passed if item.name in space.proved)
+        others = (prop for prop in run.selected if prop.name not in space.proved)
+        if needs_complete_search(self.exact) or any(prop.kind != "reachable" for prop in others):
+            self.close()
+            return None
+        return self._pass_if_goals_are_reached(space)
+
+    def _pass_if_goals_are_reached(self, space: JoinedSpace) -> CoverRun | None:
+        leader = self.exact.search
+        goals = {number for number, prop in enumerate(space.safety) if prop.kind == "reachable"}
+        if goals and self.is_alone:
+            self.close()
+            return None
+        if not leader.has_witnesses(goals):
+            return None
+        for goal in goals:
+            space.add_witness(goal, leader.path_to(leader.stats.witnesses[goal]))
+        self.is_running = False
+        return self.run
+
+    def complete(self, result: CheckResult) -> CheckResult:
+        items = (item if item.kind == "reachable" else replace(item, method=self.method) for item in result.properties)
+        return replace(result, properties=PropertyResults(items))
+
+    def advise(self, advice: SizeAdvice) -> SizeAdvice:
+        return advice if self._proof is None else overflow_advice(self.exact.model, replace(advice, obstacle=None))
