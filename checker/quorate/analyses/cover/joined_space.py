@@ -83,7 +83,7 @@ class JoinedSpace(CoveredSpace):
 
     @property
     def proved(self) -> set[str]:
-        return {prop.name for prop in self.plan.system.properties if prop.kind != "reachable"}
+        return {prop.name for prop in self.plan.system.properties}
 
     def _advance_safety(self) -> bool:
         if self.cover.run(self.limits.max_states or 1 << 62, self._slice_work):
@@ -142,6 +142,9 @@ class JoinedSpace(CoveredSpace):
         return not read_set(code).isdisjoint(self.cover.layout.plan.networks)
 
     # -- results
+
+    def digest(self) -> None:
+        """Return no digest, since the keys may include some that no run reaches."""
 
     @property
     def covering(self) -> Covering:

@@ -120,7 +120,7 @@ class CoverLayout:
         return [(n, self._full.offsets[name], _mask_of(kind)) for n, (name, kind) in variables if n in networks]
 
     def _codes_in(self, network: int, bits: int) -> list[int]:
-        kind = self.plan.system.variables[network][1]
+        kind = self.plan.full_variables[network][1]
         if not kind.has_bits:
             return [code for element in _slot_contents(kind, bits) if (code := self._code_of(network, element))]
         # The states of a walk differ in few messages, so most chunks of their bitsets recur.
@@ -136,7 +136,7 @@ class CoverLayout:
 
     def _code_of(self, network: int, element: int) -> int:
         if (network, element) not in self._codes:
-            kind: Any = self.plan.system.variables[network][1]
+            kind: Any = self.plan.full_variables[network][1]
             message = kind.element.unrank(element) if kind.has_bits else decode(slot_type(kind), element)
             self._codes[network, element] = self.message_code(network, message)
         return self._codes[network, element]

@@ -47,7 +47,8 @@ def _relaxed_subject(leader: SearchRun[Any]) -> tuple[ModelBuild, tuple[Property
     system = leader.kernel.system
     validate_cover_code(leader.model, system)
     indices = {index for index, (name, _) in enumerate(system.variables) if name in networks}
-    names = tuple(prop.name for prop in without_network_readers(system.properties, indices, {}))
+    invariants = (prop for prop in system.properties if prop.is_any_invariant)
+    names = tuple(prop.name for prop in without_network_readers(invariants, indices, {}))
     build = without_bounds(leader.build, networks, as_default=False)
     if build.fallback(properties_of(build, names)) is None:
         try:

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from quorate.codegen.packing.codec import decode
-from quorate.codegen.packing.layout import cell_layout, occupied_bits
+from quorate.codegen.packing.layout import cell_layout, header_bits, occupied_bits
 from quorate.language.types import NodeType, Type
 from quorate.search.cover.engine.model_code import CHANNEL_BITS, MAX_CHANNELS
 from quorate.search.cover.joins.plan import JoinPlan
-from quorate.search.cover.layout import MAX_CACHED_CHUNKS, CoverLayout
+from quorate.search.cover.layout import CoverLayout
 from quorate.search.cover.plan import type_of
 
 
@@ -32,7 +32,8 @@ class JoinLayout(CoverLayout):
             self.first_actors[number] = firsts[kind]
         queues = {index: network for index, network in plan.networks.items() if network.form == "fifo"}
         self.links = [(index, link) for index, network in queues.items() for link in network.links_between()]
-        self._queue_codes = functools.lru_cache(MAX_CACHED_CHUNKS)(self._codes_in_queue)
+        self._queue_shapes = {index: _queue_shape(network.contents) for index, network in queues.items()}
+        self._queued_code = functools.cache(self._decode_queued)
 
     def link_of(self, code: int) -> int:
         """Return the number of the link that a message travels on, or that a step clears."""
@@ -43,15 +44,31 @@ class JoinLayout(CoverLayout):
         return self.links.index((cell.variable, self.plan.networks[cell.variable].link(value)))
 
     def _codes_in(self, network: int, bits: int) -> list[int]:
-        if network not in self.plan.networks:
+        if network not in self._queue_shapes:
             return super()._codes_in(network, bits)
-        kind: Any = self.plan.full_variables[network][1]
-        if self.plan.networks[network].form == "bag":
-            return self._codes_in_queue(network, kind, bits)
-        queues = cell_layout(kind)
-        mask = (1 << occupied_bits(kind.value_type)) - 1
-        contents = (bits >> queues.offset(link) & mask for link in range(queues.count))
-        return [code for queue in contents for code in self._queue_codes(network, kind.value_type, queue)]
+        starts, (header, header_width), slots, mask = self._queue_shapes[network]
+        codes = []
+        for queue in (bits >> start for start in starts):
+            length = queue >> header & (1 << header_width) - 1
+            codes += [self._queued_code(network, queue >> slot & mask) for slot in slots[:length]]
+        return codes
 
-    def _codes_in_queue(self, network: int, kind: Type, bits: int) -> list[int]:
-        return [self.message_code(network, message) for message in decode(kind, bits)._items]
+    def _decode_queued(self, network: int, element: int) -> int:
+        return self.message_code(network, decode(self.plan.networks[network].union, element))
+
+
+class _QueueShape(NamedTuple):
+    """The offset of each queue, the place of a queue's length, the offsets of its slots, and the mask of a slot."""
+
+    starts: list[int]
+    header: tuple[int, int]
+    slots: list[int]
+    mask: int
+
+
+def _queue_shape(contents: Any) -> _QueueShape:
+    queues = cell_layout(contents)
+    slots = cell_layout(contents.value_type)
+    starts = list(map(queues.offset, range(queues.count)))
+    offsets = list(map(slots.offset, range(slots.count)))
+    return _QueueShape(starts, header_bits(contents.value_type), offsets, (1 << occupied_bits(slots.kind)) - 1)

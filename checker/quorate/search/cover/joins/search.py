@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from quorate.codegen.native.primitives import Words
@@ -50,9 +50,6 @@ class JoinSearch(LocalSearch[JoinEngine]):
 
     def covers(self, state: Sequence[int]) -> bool:
         return self._membership.covers(*self._arguments(state))
-
-    def local_states(self) -> Iterator[Words]:
-        return (key.bits for key in self.engine.store.keys[:] if key.network.room)
 
 
 class LearningJoinSearch(LearningSearch[JoinEngine], JoinSearch):
