@@ -57,7 +57,8 @@ def _obstacle(build: ModelBuild, selected: Sequence[Property]) -> str | None:
         return None
     if refusal := _cover_refusal(build, selected):
         return f"{refusal}."
-    kept = first_plan(build, selected).kept
+    # Joins reduce bags and queues, and report their own obstacles.
+    kept = [kept for kept in first_plan(build, selected).kept if kept.cause not in ("bag", "fifo")]
     return f"Covering cannot reduce {kept[0].name}: {kept[0].reason()}." if kept else None
 
 

@@ -7,13 +7,15 @@ states and the result are those of the declared model.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
-from functools import partial
+from dataclasses import replace
+from functools import cached_property, partial
 from typing import Any
 
-from quorate.analyses.cover.second_opinion import CoverAuditor, disagree
+from quorate.analyses.cover.second_opinion import MIN_WALK_DEPTH, SEED, CoverAuditor, disagree, walk_block
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.analyses.cover.traces import record_counts
+from quorate.analyses.simulate.shrink import WalkFailure
+from quorate.analyses.simulate.walks import Walker, WalkResults
 from quorate.compiler import ir
 from quorate.compiler.build import ModelBuild
 from quorate.compiler.check_declarations import declaration_span
@@ -28,11 +30,14 @@ from quorate.search.cover.accesses import CellAccess
 from quorate.search.cover.joins.plan import JoinPlan
 from quorate.search.cover.joins.search import JoinSearch, LearningJoinSearch
 from quorate.search.cover.learning_search import FootprintGrewError
+from quorate.search.engine import SearchEngine
 from quorate.search.exploration import SearchRun
 from quorate.search.options import SearchOptions
 from quorate.search.python_parts.runs import Runs
+from quorate.search.results import Violation
 from quorate.search.symmetry.reduction import NotSymmetric, SymmetryFinder
 
+WALKS_PER_TURN = 256
 KEYS_PER_STRIDE = 50_000
 """For each this many keys, the second opinion skips one more state of its walks between two that it tests."""
 
@@ -69,6 +74,7 @@ class JoinedSpace(CoveredSpace):
 
     def __init__(self, relaxed: Model, system: ir.System, fallback: Fallback | None, *surroundings: Any) -> None:
         self._system = system
+        self._walks = 0
         self._runs = None if fallback is None else Runs(relaxed, fallback)
         super().__init__(*surroundings)
 
@@ -109,9 +115,33 @@ class JoinedSpace(CoveredSpace):
         if number is not None and self.safety[number].name in self.proved:
             disagree("it missed a violation")
 
-    def add_witness(self, goal: int, path: Sequence[tuple[int, ...]]) -> None:
-        self.stats.witnesses[goal] = len(self.traces.paths)
-        self.traces.paths.append(path)
+    # -- goals, which joins do not decide
+
+    @property
+    def open_goals(self) -> set[int]:
+        return {n for n, prop in enumerate(self.safety) if prop.kind == "reachable"} - self.stats.witnesses.keys()
+
+    def take_witnesses(self, leader: SearchEngine) -> None:
+        """Take the witnesses of the open goals from another search, if that has all of them."""
+        if leader.has_witnesses(goals := self.open_goals):
+            for goal in goals:
+                path = leader.path_to(leader.stats.witnesses[goal])
+                self.traces.record(WalkFailure(path, Violation("reachable", 0, goal)))
+
+    def walk_to_goals(self) -> WalkResults:
+        """Take the next block of random walks, and keep its witnesses."""
+        block = replace(walk_block(self.model, self, WALKS_PER_TURN), first=self._walks)
+        self._walks += block.count
+        results = self._walker.run_block(block, self.is_over)
+        for goal in self.open_goals & results.witnesses.keys():
+            event = results.witnesses[goal]
+            path = self._walker.replay_walk(block, event.walk, event.steps)
+            self.traces.record(self.traces.shorten(WalkFailure(path, event.violation)))
+        return results
+
+    @cached_property
+    def _walker(self) -> Walker:
+        return Walker(self.kernel, SEED, MIN_WALK_DEPTH)
 
     # -- counts, by the actions, sites and constraints of the declared model
 

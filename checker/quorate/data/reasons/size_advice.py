@@ -88,7 +88,7 @@ def _describe_edit(edit: SizeEdit) -> str:
         case PruneWhenFull(networks):
             flags = " ".join(f"-p {network}.when_full=prune" for network in networks)
             return (
-                "The invariants hold for any capacity, but only the exact search can rule out an overflow. "
+                "The invariants hold within the capacity, but only the exact search can rule out an overflow. "
                 f"To make the capacity a bound instead, add:\n    {flags}"
             )
         case LimitLateMessages(network, late):

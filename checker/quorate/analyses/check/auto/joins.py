@@ -16,7 +16,7 @@ from quorate.analyses.check.auto.related_models import (
 )
 from quorate.analyses.check.auto.relaxation import relaxed_build
 from quorate.analyses.check.auto.side_engine import SideEngine
-from quorate.analyses.check.auto.work import SECOND
+from quorate.analyses.check.auto.work import SECOND, work_of_steps
 from quorate.analyses.cover.joined_space import JoinedSpace, JoinRun, plan_joins
 from quorate.analyses.cover.refusals import validate_cover_code
 from quorate.analyses.cover.space import CoverRun
@@ -33,6 +33,8 @@ from quorate.search.options import SearchOptions
 EARLY_WORK = 2 * SECOND
 """The default network is faster where it suffices, so it runs alone for this much work."""
 WORK_BEFORE_BOOST = 1 * SECOND
+MAX_WALKING_WORK = 10 * SECOND
+"""How long random walks look for the goals, once the invariants are proved."""
 
 
 def may_join(leader: SearchRun[Any]) -> bool:
@@ -63,6 +65,8 @@ def _relaxed_subject(leader: SearchRun[Any]) -> tuple[ModelBuild, tuple[Property
 class JoinsEngine(CoveringEngine):
     method = "joins"
     _proof: JoinedSpace | None = None
+    _obstacle: str | None = None
+    _walking_work = 0.0
 
     def is_held_back(self, engines: Iterable[SideEngine]) -> bool:
         rivals = (engine for engine in engines if isinstance(engine, DefaultNetworkEngine) and engine.is_running)
@@ -96,15 +100,17 @@ class JoinsEngine(CoveringEngine):
         return self._pass_if_goals_are_reached(space)
 
     def _pass_if_goals_are_reached(self, space: JoinedSpace) -> CoverRun | None:
-        leader = self.exact.search
-        goals = {number for number, prop in enumerate(space.safety) if prop.kind == "reachable"}
-        if goals and self.is_alone:
+        if not self.is_alone:
+            space.take_witnesses(self.exact.search)
+        if space.open_goals and self._walking_work < MAX_WALKING_WORK:
+            results = space.walk_to_goals()
+            work = work_of_steps(space.kernel, results.walks + sum(results.taken), sum(results.counts[1::2]))
+            self._walking_work += work
+            self.work += work
+        elif space.open_goals and self.is_alone:
             self.close()
+        if space.open_goals:
             return None
-        if not leader.has_witnesses(goals):
-            return None
-        for goal in goals:
-            space.add_witness(goal, leader.path_to(leader.stats.witnesses[goal]))
         self.is_running = False
         return self.run
 
@@ -112,5 +118,13 @@ class JoinsEngine(CoveringEngine):
         items = (item if item.kind == "reachable" else replace(item, method=self.method) for item in result.properties)
         return replace(result, properties=PropertyResults(items))
 
+    def _give_up(self, error: QuorateError) -> None:
+        self._obstacle = f"Joins do not help: {error.message}."
+
     def advise(self, advice: SizeAdvice) -> SizeAdvice:
-        return advice if self._proof is None else overflow_advice(self.exact.model, replace(advice, obstacle=None))
+        if self._proof is None:
+            return replace(advice, obstacle=self._obstacle or advice.obstacle)
+        proved = self._proof.proved
+        remaining = [prop.name for prop in self.exact.selected if prop.name not in proved]
+        progress = f"The invariants hold, by joins. The search continues for {join_names(remaining)}."
+        return overflow_advice(self.exact.model, replace(advice, obstacle=progress if proved and remaining else None))

@@ -19,7 +19,7 @@ from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.reasons.size_advice import SizeAdvice
 from quorate.data.results import CheckResult, PropertyResult
 from quorate.data.verdict import Inconclusive, Violated, worst_verdict
-from quorate.search.exploration import Exploration, SearchRun
+from quorate.search.exploration import SearchRun
 from quorate.search.limits import StopAtLimit, run_until_stopped
 
 if TYPE_CHECKING:
@@ -36,6 +36,9 @@ SHARES = {
     "the partial graph": 0.08,
 }
 """The work of each engine, relative to that of the exact search."""
+COVERING_HEAD_START = 0.05 * SECOND
+JOINS_PER_COVERING = 4
+"""The share of joins beside a leading covering search, which does not reduce bags and queues."""
 BOOST = 6
 """The factor on the shares while covering reduces, since the exact search then seldom finishes first. Smaller sizes
 keep their share, which then matters less."""
@@ -52,7 +55,7 @@ class _CoveringWonError(Exception):
 class Portfolio:
     """The engines around one exact search. `conclude` runs a search to its end, and returns its result."""
 
-    def __init__(self, exact: Exploration, conclude: Callable[[SearchRun[Any]], CheckResult]) -> None:
+    def __init__(self, exact: Any, conclude: Callable[[SearchRun[Any]], CheckResult]) -> None:
         self.exact = exact
         self.conclude = conclude
         self.meter = self._new_meter()
@@ -63,10 +66,13 @@ class Portfolio:
         self.reported = SizeAdvice()
         self.is_alone = False
         """True once the exact search has released its memory."""
-        self.shared: float = -HEAD_START
+        self.shared = -self._head_start()
         """The work of which each engine has been granted its share."""
 
-    def _new_meter(self) -> Any:
+    def _head_start(self) -> float:
+        return HEAD_START
+
+    def _new_meter(self) -> SearchMeter | CoverMeter:
         return SearchMeter(self.exact.search)
 
     def _new_engines(self) -> list[SideEngine]:
@@ -77,7 +83,7 @@ class Portfolio:
 
     def run(self) -> CheckResult:
         self.exact.search.on_block = self._between_blocks
-        if (finder := self.exact.search.symmetry_finder) is not None:
+        if self.exact.options.strategy == "auto" and (finder := self.exact.search.symmetry_finder) is not None:
             finder.reports_suspects = False
         with self.stack:
             with suppress(_CoveringWonError):
@@ -145,12 +151,15 @@ class Portfolio:
             self.engines = self._new_engines()
         return [engine for engine in self.engines if engine.is_running]
 
+    def _granted(self, engine: SideEngine, shared: float) -> float:
+        is_boosted = engine.method != "a search of a smaller size" or self.is_alone
+        return SHARES[engine.method] * (shared if is_boosted else self.meter.total - HEAD_START)
+
     def _catch_up(self, shared: float, memory: float) -> None:
         for engine in self._running():
             if engine.is_held_back(self._running()):
                 continue
-            is_boosted = engine.method != "a search of a smaller size" or self.is_alone
-            granted = SHARES[engine.method] * (shared if is_boosted else self.meter.total - HEAD_START)
+            granted = self._granted(engine, shared)
             while engine.is_running and engine.work < granted and engine.memory_bytes < memory:
                 if (run := engine.take_turn(is_alone=self.is_alone)) is not None:
                     self.winner = engine, run
@@ -164,10 +173,18 @@ class Portfolio:
 class CoverPortfolio(Portfolio):
     """The policy of `strategy="cover"` for bags and queues: covering leads, and joins run beside it."""
 
-    def _new_meter(self) -> Any:
+    def _head_start(self) -> float:
+        return COVERING_HEAD_START
+
+    def _new_meter(self) -> CoverMeter:
         return CoverMeter(self.exact.search)
 
     def _new_engines(self) -> list[SideEngine]:
         from quorate.analyses.check.auto.joins import JoinsEngine, may_join
 
-        return [self.stack.enter_context(closing(JoinsEngine(self.exact, self.answers)))] * may_join(self.exact)
+        if not may_join(self.exact):
+            return []
+        return [self.stack.enter_context(closing(JoinsEngine(self.exact, self.answers)))]
+
+    def _granted(self, engine: SideEngine, shared: float) -> float:
+        return JOINS_PER_COVERING * shared

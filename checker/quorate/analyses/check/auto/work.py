@@ -18,7 +18,6 @@ PER_CANONICAL_WORD = 25
 MAX_CANONICAL_WORDS = 20
 """A wider state is mostly an empty bitset of messages."""
 PER_COVERING_UNIT = 500
-LEADING_COVERING_FACTOR = 8
 GRAPH_FACTOR = 6
 """How much more than its search a state graph costs, with its edges and cycles."""
 
@@ -60,12 +59,12 @@ class SearchMeter:
 
 
 class CoverMeter:
-    """The `total` work of a leading covering search. It does not reduce bags and queues, so joins get far more."""
+    """The `total` work of a leading covering search."""
 
     def __init__(self, search: Any) -> None:
         self.search = search
         self.total = 0.0
 
     def read(self) -> float:
-        self.total = max(self.total, LEADING_COVERING_FACTOR * PER_COVERING_UNIT * self.search.work)
+        self.total = max(self.total, PER_COVERING_UNIT * self.search.work)
         return self.total
