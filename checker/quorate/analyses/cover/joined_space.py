@@ -100,13 +100,13 @@ class JoinedSpace(CoveredSpace):
         """Fill in `stats`, and get the second opinion. Raises UsageError unless the search is a proof."""
         self.phase = "concluded"
         if not self.is_complete:
-            raise UsageError("joins have raised an alarm")
+            raise UsageError("they cannot rule out a violation")
         self.stats.depth = self.cover.engine.depth
         record_counts(self, self._fired(), self._pruned(), self._dropped())
         try:
             self._confirm_walks()
         except FootprintGrewError, NotSymmetric:
-            raise UsageError("code that runs in CPython has contradicted the plan of joins") from None
+            raise UsageError("code that runs in CPython has contradicted their plan") from None
 
     def _confirm_walks(self) -> None:
         auditor = CoverAuditor(self.model, self, self.cover, self.check_time_and_memory)

@@ -14,7 +14,7 @@ from quorate.analyses.check.auto.work import PER_COVERING_UNIT, SECOND
 from quorate.analyses.cover.refusals import can_cover
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import LoadError, UsageError
+from quorate.data.errors import LoadError, QuorateError, UsageError
 from quorate.data.reasons.inconclusive import MayNotComeToRest
 from quorate.data.results import SideMethod
 from quorate.data.verdict import Violated
@@ -44,7 +44,8 @@ class CoveringEngine(SideEngine):
         try:
             with self._sharing_limits(space):
                 is_finished = space.advance()
-        except LoadError, UsageError:
+        except (LoadError, UsageError) as error:
+            self._give_up(error)
             # Covering also runs code in states that no run reaches. The exact search reports any real mistake.
             is_finished = None
         if is_finished is None or not (is_finished or space.plan.channels):
@@ -79,6 +80,9 @@ class CoveringEngine(SideEngine):
         exact = self.exact
         return exact.build, tuple(prop for prop in exact.selected if can_cover(exact.build, prop))
 
+    def _give_up(self, error: QuorateError) -> None:
+        """Note why the engine is about to close."""
+
     def _new_run(self, options: SearchOptions) -> CoverRun:
         return CoverRun(*self._subject(), options, beside=self.exact.kernel)
 
@@ -88,7 +92,8 @@ class CoveringEngine(SideEngine):
         exact = self.exact
         try:
             run = self._new_run(replace(exact.options, on_progress=None))
-        except LoadError, UsageError:
+        except (LoadError, UsageError) as error:
+            self._give_up(error)
             return None
         if run.initial.violations:
             run.search.close()
@@ -105,7 +110,8 @@ class CoveringEngine(SideEngine):
         self._pool.shutdown()
         try:
             space.conclude(None)
-        except UsageError:
+        except UsageError as error:
+            self._give_up(error)
             self.close()
             return None
         return self._use(run, space)

@@ -21,7 +21,7 @@ from quorate.analyses.cover.joined_space import JoinedSpace, JoinRun, plan_joins
 from quorate.analyses.cover.refusals import validate_cover_code
 from quorate.analyses.cover.space import CoverRun
 from quorate.compiler.build import ModelBuild
-from quorate.data.errors import UsageError
+from quorate.data.errors import QuorateError, UsageError, join_names
 from quorate.data.reasons.size_advice import SizeAdvice
 from quorate.data.results import CheckResult, PropertyResults
 from quorate.data.verdict import Holds, HoldsWithinBounds
@@ -126,5 +126,7 @@ class JoinsEngine(CoveringEngine):
             return replace(advice, obstacle=self._obstacle or advice.obstacle)
         proved = self._proof.proved
         remaining = [prop.name for prop in self.exact.selected if prop.name not in proved]
-        progress = f"The invariants hold, by joins. The search continues for {join_names(remaining)}."
-        return overflow_advice(self.exact.model, replace(advice, obstacle=progress if proved and remaining else None))
+        news = None
+        if proved and remaining:
+            news = f"Joins have proved {join_names(sorted(proved))}, and leave {join_names(remaining)} to this search."
+        return overflow_advice(self.exact.model, replace(advice, obstacle=news))

@@ -64,7 +64,7 @@ class JoinPlan(CoverPlan):
         tables = (part.table for part in parts if isinstance(part, InterpretedAction | InterpretedCondition))
         learned = {access.cell.variable for table in tables for access in footprints.get(table, [])}
         if reads_networks(system, names) or not learned.isdisjoint(self.networks):
-            raise UsageError("joins need code that does not read a bag or a queue")
+            raise UsageError("the model reads a bag or a queue, other than in a compiled guard")
         rewritten = replace(system, variables=tuple(rewriter.variables), actions=rewriter.rewrite(system.actions))
         as_sets = {
             name: NetworkType(kind.parts[0].options, "set", kind, loss=False)
@@ -77,7 +77,7 @@ class JoinPlan(CoverPlan):
         self.tallies = []
         links = sum(kind.contents.parts[0].cardinality for kind in self.networks.values() if kind.form == "fifo")
         if not self.reduces_whole(as_sets) or links > MAX_LINKS:
-            raise UsageError("the messages have too many bits, types or links for joins")
+            raise UsageError("the messages have too many bits, types or links")
 
     def wide_actions(self) -> set[int]:
         """Return the actions that access cells of other nodes, which no handler does."""
@@ -124,5 +124,5 @@ class _ChannelRewriter:
                 [variable] = (added for added, network in self.cleared.items() if network == index)
                 return self._update(variable, "add", link, node.site)
             case ir.Target(_, index) if index in self.networks:
-                raise UsageError("joins need code that only sends, discards and clears messages")
+                raise UsageError("the model changes a bag or a queue, other than by send, discard and clear")
         return map_children(node, self.rewrite) if child_nodes(node) else node
