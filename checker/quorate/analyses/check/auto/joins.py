@@ -25,6 +25,7 @@ from quorate.data.errors import QuorateError, UsageError, join_names
 from quorate.data.reasons.size_advice import SizeAdvice
 from quorate.data.results import CheckResult, PropertyResults
 from quorate.data.verdict import Holds, HoldsWithinBounds
+from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.properties.base import Property
 from quorate.search.cover.joins.plan import without_network_readers
 from quorate.search.exploration import SearchRun
@@ -79,8 +80,8 @@ class JoinsEngine(CoveringEngine):
         if self._proof is not None:
             self.work += WAITING_WORK
             return self._pass_if_goals_are_reached(self._proof)
-        invariants = [prop.name for prop in self.exact.selected if prop.is_any_invariant]
-        if invariants and all(name in self.answers for name in invariants):
+        safety = non_temporal_properties(self.exact.selected)
+        if safety and all(prop.name in self.answers for prop in safety):
             self.close()
             return None
         winner = super()._advance()
