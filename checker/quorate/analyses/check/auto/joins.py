@@ -44,7 +44,7 @@ def may_join(leader: SearchRun[Any]) -> bool:
     return has_subject and bool(consuming_networks(leader.model)) and leader.compiled == leader.selected
 
 
-def _relaxed_subject(leader: SearchRun[Any]) -> tuple[ModelBuild, tuple[Property, ...]]:
+def relaxed_subject(leader: SearchRun[Any]) -> tuple[ModelBuild, tuple[Property, ...]]:
     """Return the model that joins search, and its properties. Raises QuorateError if there is none."""
     networks = tuple(consuming_networks(leader.model))
     system = leader.kernel.system
@@ -74,7 +74,7 @@ class JoinsEngine(CoveringEngine):
         return any(rival.work < EARLY_WORK for rival in rivals)
 
     def _new_run(self, options: SearchOptions) -> CoverRun:
-        return JoinRun(self.exact, *_relaxed_subject(self.exact), options)
+        return JoinRun(self.exact, *relaxed_subject(self.exact), options)
 
     def _advance(self) -> CoverRun | None:
         if self._proof is not None:
