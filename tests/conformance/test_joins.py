@@ -89,7 +89,7 @@ PRUNES = ', when_full="prune"'
 IN_CPYTHON = "assert len(repr(m.number)) == 1"
 GOAL = "\n    @reachable\n    def goal(self):\n        return {}\n"
 READS = "\n    @invariant\n    def few(self):\n        return {}\n"
-LIVENESS = "\n    @eventually\n    def ends(self):\n        return min(self.sent.values()) == self.top\n"
+LIVENESS = "\n    @always_eventually\n    def is_often_sorted(self):\n        return self.is_sorted\n"
 STRATEGIES = pytest.mark.parametrize("strategy", ["auto", "cover"])
 
 

@@ -109,16 +109,41 @@ INVARIANTS = (
 MORE = (
     "",
     "",
-    "\n    @after_step(p=Peer)\n    def watch(self, p):\n        self.highest[p] = max(self.highest[p], self.phase[p])\n"
-    "\n    @invariant\n    def falls_little(self):\n"
-    "        return all(self.highest[p] < self.phase[p] + 2 for p in self.Peer)\n",
-    "\n    @step_invariant\n    def rises(self, after):\n"
-    "        return all(after.phase[p] + 1 >= self.phase[p] for p in self.Peer)\n",
-    "\n    @constraint\n    def small(self):\n        return sum(self.phase.values()) < 4\n",
-    "\n    @init(a=Peer, b=Peer)\n    def greet(self, a, b):\n        require(a != b)\n"
-    "        self.net.send(self.Tell(a, b, 1))\n        self.net.send(self.Ask(a, b, 0))\n",
-    "\n    @action(p=Peer)\n    def reset(self, p):\n        require(self.budget == 1)\n        self.budget = 0\n"
-    "        for other in self.Peer:\n            self.memo[other] = 0\n        self.phase[p] = 0\n",
+    """
+    @after_step(p=Peer)
+    def watch(self, p):
+        self.highest[p] = max(self.highest[p], self.phase[p])
+
+    @invariant
+    def falls_little(self):
+        return all(self.highest[p] < self.phase[p] + 2 for p in self.Peer)
+""",
+    """
+    @step_invariant
+    def rises(self, after):
+        return all(after.phase[p] + 1 >= self.phase[p] for p in self.Peer)
+""",
+    """
+    @constraint
+    def small(self):
+        return sum(self.phase.values()) < 4
+""",
+    """
+    @init(a=Peer, b=Peer)
+    def greet(self, a, b):
+        require(a != b)
+        self.net.send(self.Tell(a, b, 1))
+        self.net.send(self.Ask(a, b, 0))
+""",
+    """
+    @action(p=Peer)
+    def reset(self, p):
+        require(self.budget == 1)
+        self.budget = 0
+        for other in self.Peer:
+            self.memo[other] = 0
+        self.phase[p] = 0
+""",
 )
 
 
