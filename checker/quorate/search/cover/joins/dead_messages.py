@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from quorate.codegen.native.primitives import reinterpret
 from quorate.codegen.native.tables import LOW_HALF
 from quorate.search.cover.joins.keys import JoinKey
-from quorate.search.cover.joins.mail import Mail, mail_at
+from quorate.search.cover.joins.mail import TALLY, Mail, mail_at
 from quorate.search.cover.joins.probes import Probe, Prober, known_probe
 from quorate.search.cover.joins.view_graph import ViewGraph, ViewNode
 
@@ -42,6 +42,8 @@ class DeadMessages:
 
     def keeps(self, key: JoinKey, mail: Mail) -> bool:
         """Return False only if a message is dead in a key. Keeping a message is always sound."""
+        if mail.rule.form == TALLY:
+            return True
         if not self.is_on or len(mail.receivers) != 1:
             return not self.is_dead(key, mail)
         # A new view has no later ones yet, so most messages seem dead there. This guess saves most repairs.

@@ -6,12 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Small, Words, reinterpret
-from quorate.codegen.native.tables import LOW_HALF, has_bit
+from quorate.codegen.native.tables import LOW_HALF, WordTable, has_bit
 from quorate.search.cover.engine.model_code import MAX_CHANNELS
 from quorate.search.cover.engine.parts import StateParts, TallySet
 from quorate.search.cover.engine.symmetry import SymmetryGroup
 
-SET, BAG, QUEUE, CLEAR = range(4)
+TALLY, SET, BAG, QUEUE, CLEAR = range(5)
 """The forms of a channel. A step clears a queue by sending its link on a channel of the last form."""
 NO_LINK = LOW_HALF
 
@@ -48,6 +48,7 @@ class Mail:
     sent_in: int = 0
     """The number of the last successor whose step has sent it."""
     mark: int = 0
+    owner: Small = 0
 
 
 def mail_at(words: Words, index: int) -> Mail:
@@ -64,7 +65,24 @@ class MailIndex:
     group: SymmetryGroup
     rules: list[ChannelRule]
     link_of: Callable[[int], int]
+    tally_rule: ChannelRule
+    owners: list[Small]
     mails: list[Mail] = field(default_factory=list)
+    tallies: WordTable[Mail] = field(default_factory=WordTable)
+
+    def tally(self, actor: int, state: Words) -> Mail:
+        return self._tally(self.parts.value(self.parts.actors[self.owners[actor]], state))
+
+    def _tally(self, value: int) -> Mail:
+        item = self.tallies.item_of_word(value)
+        if item.value is None:
+            mail = Mail(0, value, self.tally_rule, NO_LINK)
+            mail.owner = self.parts.values[value].actor.number
+            item.value = mail
+            for permutation in range(len(self.group.members)):
+                image = self._tally(self.group.permuted_value(value, permutation))
+                mail.images.append(image)
+        return item.value
 
     def of(self, code: int) -> Mail:
         number = self.parts.message(code)

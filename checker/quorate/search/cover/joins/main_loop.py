@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from quorate.codegen.native.primitives import Words, copy_of, reinterpret
+from quorate.codegen.native.primitives import Words, copy_of, new_words, reinterpret
+from quorate.codegen.native.tables import WordTable, has_bit, intersect
 from quorate.search.cover.engine.parts import NO_MESSAGE, StateParts
 from quorate.search.cover.engine.symmetry import IDENTITY
 from quorate.search.cover.joins.dead_messages import DeadMessages
 from quorate.search.cover.joins.frontier import INNER, OUTER, KeyFrontier
 from quorate.search.cover.joins.keys import JoinKey, KeyEdge, KeyStore
-from quorate.search.cover.joins.mail import Mail
+from quorate.search.cover.joins.mail import TALLY, Mail
 from quorate.search.cover.joins.probes import JoinStep, Prober, StepEffect
 from quorate.search.cover.joins.queue_sets import QueueSet, queues_at
 from quorate.search.cover.joins.successors import NetworkSuccessors
@@ -47,6 +48,7 @@ class JoinEngine:
     has_reliable_queues: bool
     successor: Words
     initial: list[InitialNetwork] = field(default_factory=list)
+    fulls: WordTable[ViewNode] = field(default_factory=WordTable)
     has_alarm: bool = False
     is_alarmed: bool = False
     """True once an alarm is final."""
@@ -66,9 +68,14 @@ class JoinEngine:
         for actor in self.parts.actors:
             self.parts.reset_dead_fields(actor, state)
         self.prober.index.of(0)
-        mails = copy_of(codes, count)
+        mails = new_words(count + len(self.parts.actors))
         for index in range(count):
             mails[index] = reinterpret(self.prober.index.of(codes[index]))
+        for number in range(len(self.parts.actors)):
+            if self.prober.has_tally[number] and self.prober.index.owners[number] == number:
+                mails[count] = reinterpret(self.prober.index.tally(number, state))
+                count += 1
+        intersect(state, state, self.parts.key_mask, self.parts.code.words)
         self.initial.append(InitialNetwork(copy_of(state, self.parts.code.words), StepEffect(0, mails, count, False)))
 
     def run(self, max_stored: int, work: int) -> bool:
@@ -179,21 +186,40 @@ class JoinEngine:
             for index in range(queues.count):
                 self.deliver(key, queues.head(index), queues.rest(index))
         for mail in successors.loose:
-            self.deliver(key, mail, None)
+            if mail.rule.form != TALLY:
+                self.deliver(key, mail, None)
 
     def deliver(self, key: JoinKey, mail: Mail, rest: QueueSet | None) -> None:
         """Offer the steps of this phase that receive a message, which `rest` can follow in its queue."""
-        is_received = False
         for receiver in mail.receivers:
             node = key.views[receiver]
-            step = self.prober.probe(node, mail).first_step
-            while step is not None:
-                if self.is_due(key, node, mail, step):
-                    if not is_received and not self.successors.receive(mail, rest):
-                        return
-                    is_received = True
-                    self.take(key, node, step)
-                step = step.following
+            if not self.prober.has_tally[receiver]:
+                self.deliver_to(key, node, node, mail, rest, None)
+                continue
+            for tally in self.successors.tallies[self.prober.index.owners[receiver]]:
+                if mail.number == NO_MESSAGE or not has_bit(self.successors.source.apart_from(tally.source_place), mail.source_place):
+                    self.deliver_to(key, node, self.full(node, tally), mail, rest, tally)
+
+    def full(self, node: ViewNode, tally: Mail) -> ViewNode:
+        item = self.fulls.item_of_pair(node.view.number, tally.number)
+        if item.value is None:
+            for word in range(self.parts.code.words):
+                self.prober.scratch[word] = node.view.bits[word] | self.parts.values[tally.number].bits[word]
+            item.value = self.dead.graph.node(self.prober.twins[node.view.actor.number], self.prober.scratch)
+            if node.view.actor.number < self.viewing_actors:
+                self.dead.link(node, item.value)
+        return item.value
+
+    def deliver_to(self, key: JoinKey, node: ViewNode, full: ViewNode, mail: Mail, rest: QueueSet | None, tally: Mail | None) -> None:
+        is_received = False
+        step = self.prober.probe(full, mail).first_step
+        while step is not None:
+            if self.is_due(key, node, mail, step):
+                if not is_received and not self.successors.receive(mail, rest, tally):
+                    return
+                is_received = True
+                self.take(key, node, step)
+            step = step.following
 
     def is_due(self, key: JoinKey, node: ViewNode, mail: Mail, step: JoinStep) -> bool:
         if step.target is None:
@@ -205,7 +231,7 @@ class JoinEngine:
         if self.phase != INNER:
             return False
         # Any other step that keeps the key leaves fewer messages, and the network already includes that.
-        return mail.rule.is_reliable or step.effect.clears or self.successors.sends_live(step.effect, key)
+        return not step.keeps_tally or mail.rule.is_reliable or step.effect.clears or self.successors.sends_live(step.effect, key)
 
     def take(self, key: JoinKey, node: ViewNode, step: JoinStep) -> None:
         if step.target is None:

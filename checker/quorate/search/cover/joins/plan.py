@@ -74,7 +74,6 @@ class JoinPlan(CoverPlan):
         super().__init__(rewritten, {**declared, **as_sets}, span_of, footprints)
         self.full_variables = system.variables
         self.cleared = rewriter.cleared
-        self.tallies = []
         links = sum(kind.contents.parts[0].cardinality for kind in self.networks.values() if kind.form == "fifo")
         if not self.reduces_whole(as_sets) or links > MAX_LINKS:
             raise UsageError("the messages have too many bits, types or links")

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from quorate.codegen.native.primitives import Small, Words, reinterpret, words_from, words_of
 from quorate.codegen.native.tables import LOW_HALF, WordTable
 from quorate.search.cover.engine.model_code import ACTION, DISCARD, FAILED, LENGTH, OUTCOME, PRUNED, SITE, SUCCESSOR
-from quorate.search.cover.engine.parts import StateParts
+from quorate.search.cover.engine.parts import CoverActor, StateParts
 from quorate.search.cover.joins.mail import CLEAR, Mail, MailIndex, MailSet
 from quorate.search.cover.joins.view_graph import ViewGraph, ViewNode
 
@@ -33,6 +33,7 @@ class JoinStep:
     effect: StepEffect
     following: JoinStep | None
     is_linked: bool = False
+    keeps_tally: bool = True
 
 
 @dataclass
@@ -61,6 +62,9 @@ class Prober:
     graph: ViewGraph
     index: MailIndex
     pruned: list[int]
+    has_tally: list[Small]
+    twins: list[CoverActor]
+    scratch: Words
     effects: list[StepEffect] = field(default_factory=list)
     effect_table: WordTable[StepEffect] = field(default_factory=WordTable)
     description: list[int] = field(default_factory=list)
@@ -74,7 +78,20 @@ class Prober:
 
     def _new_probe(self, node: ViewNode, mail: Mail) -> Probe:
         code = self.parts.code
-        end = code.list_steps(node.view.bits, node.view.actor.number, mail.code)
+        number = node.view.actor.number
+        is_full = number >= len(self.parts.actors)
+        number = number % len(self.parts.actors)
+        actor = self.parts.actors[number]
+        if self.has_tally[number] and not is_full:
+            dummy = Probe(node, mail, self.parts.tally_set(self.replies), None, False)
+            node.add_probe(mail.number, reinterpret(dummy))
+            return dummy
+        own = node
+        old: Mail | None = None
+        if is_full:
+            own = self.graph.node(actor, node.view.bits)
+            old = self.index.tally(number, node.view.bits)
+        end = code.list_steps(node.view.bits, number, mail.code)
         first_step: JoinStep | None = None
         has_effect = False
         position = 0
@@ -84,12 +101,16 @@ class Prober:
             if record[OUTCOME] == PRUNED:
                 self.pruned[record[SITE]] += 1
                 continue
-            step = JoinStep(None, self._effect(record), first_step)
+            target: ViewNode | None = None
+            new = old
             if record[OUTCOME] != FAILED:
                 successor = words_from(record, SUCCESSOR)
-                self.parts.reset_dead_fields(node.view.actor, successor)
-                step.target = self.graph.node(node.view.actor, successor)
-            has_effect = has_effect or step.target is not node or step.effect.clears
+                self.parts.reset_dead_fields(actor, successor)
+                target = self.graph.node(actor, successor)
+                if is_full:
+                    new = self.index.tally(number, successor)
+            step = JoinStep(target, self._effect(record, new), first_step, False, new is old)
+            has_effect = has_effect or step.target is not own or step.effect.clears or new is not old
             first_step = step
         # Dropping a message that blocks a reliable queue would invent runs.
         blocks = mail.rule.is_reliable and first_step is None
@@ -97,7 +118,7 @@ class Prober:
         node.add_probe(mail.number, reinterpret(probe))
         return probe
 
-    def _effect(self, record: Words) -> StepEffect:
+    def _effect(self, record: Words, tally: Mail | None) -> StepEffect:
         description = self.description
         description.clear()
         description.append(record[ACTION])
@@ -111,6 +132,8 @@ class Prober:
                 clears = clears or mail.rule.form == CLEAR
                 if not flag:
                     self.replies.append(reference)
+        if tally is not None:
+            description.append(reinterpret(tally))
         item = self.effect_table.item(words_of(description), len(description))
         if item.value is None:
             item.value = StepEffect(record[ACTION], words_from(item.key(), 1), len(description) - 1, clears)

@@ -17,7 +17,7 @@ from quorate.search.cover.joins.dead_messages import DeadMessages
 from quorate.search.cover.joins.frontier import KeyFrontier
 from quorate.search.cover.joins.keys import KeyStore
 from quorate.search.cover.joins.layout import JoinLayout
-from quorate.search.cover.joins.mail import BAG, CLEAR, QUEUE, SET, ChannelRule, MailIndex
+from quorate.search.cover.joins.mail import BAG, CLEAR, QUEUE, SET, TALLY, ChannelRule, MailIndex
 from quorate.search.cover.joins.main_loop import JoinEngine
 from quorate.search.cover.joins.membership import MembershipTest
 from quorate.search.cover.joins.networks import JoinedNetwork, NetworkJoin
@@ -64,13 +64,19 @@ class _JoinBuilder(EngineBuilder):
         links = len(layout.links)
         parts, group = self.build_parts(code, [[] for _ in range(len(self.plan.channels) + 1)])
         rules = [ChannelRule(SET), *(map(self._rule, self.plan.channels))]
-        graph = ViewGraph(parts, list(map(self._small_cells, parts.actors)))
-        prober = Prober(parts, graph, MailIndex(parts, group, rules, layout.link_of), [0] * len(layout.system.sites))
+        graph = ViewGraph(parts, list(map(self._small_cells, parts.actors)) + [[] for _ in parts.actors])
+        n = len(parts.actors)
+        twins = [CoverActor(a.number + n, Words(x | y for x, y in zip(a.view, a.tally_mask)), a.tally_mask, [], a.inbox) for a in parts.actors]
+        for a, twin in zip(parts.actors, twins):
+            twin.images = [twins[i.number] for i in a.images]
+        owners = [layout.actors.index(name) for name in layout.actors]
+        has = [int(any(a.tally_mask)) for a in parts.actors]
+        prober = Prober(parts, graph, MailIndex(parts, group, rules, layout.link_of, ChannelRule(TALLY), owners), [0] * len(layout.system.sites), has, twins, self._words())
         dead = DeadMessages(prober, graph)
         algebra = QueueAlgebra(parts)
         places = zeros(64 * self.message_room)
         join = NetworkJoin(algebra, links, _no_network(), zeros(links), zeros(self.message_room + 1), places)
-        successors = NetworkSuccessors(algebra, dead, join, _no_network(), zeros(links), zeros(links), Words())
+        successors = NetworkSuccessors(algebra, dead, join, _no_network(), zeros(links), zeros(links), Words(), zeros(self.message_room + 1), [[] for _ in parts.actors])
         return JoinEngine(
             parts,
             self._store(parts, group, graph),

@@ -5,13 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, clear_words, copy_into, reinterpret
-from quorate.codegen.native.tables import has_bit
+from quorate.codegen.native.tables import add_bit, add_bits, has_bit
 from quorate.search.cover.engine.model_code import DISCARD
 from quorate.search.cover.engine.parts import NO_MESSAGE
 from quorate.search.cover.engine.symmetry import IDENTITY
 from quorate.search.cover.joins.dead_messages import DeadMessages
 from quorate.search.cover.joins.keys import JoinKey
-from quorate.search.cover.joins.mail import BAG, CLEAR, NO_LINK, QUEUE, SET, Mail, mail_at
+from quorate.search.cover.joins.mail import BAG, CLEAR, NO_LINK, QUEUE, SET, TALLY, Mail, mail_at
 from quorate.search.cover.joins.networks import HAS_COPIES, JoinedNetwork, NetworkJoin
 from quorate.search.cover.joins.probes import StepEffect
 from quorate.search.cover.joins.queue_sets import QueueAlgebra, QueueSet, queues_at
@@ -32,6 +32,9 @@ class NetworkSuccessors:
     received: Words
     queues: Words
     excluded: Words
+    both: Words
+    tallies: list[list[Mail]]
+    tally: Mail | None = None
     empty: QueueSet | None = None
     consumed: Mail | None = None
     loose: list[Mail] = field(default_factory=list)
@@ -49,11 +52,15 @@ class NetworkSuccessors:
         copy_into(source.queues, network.queues, self.join.links + network.count * network.stride)
         source.count = network.count
         self.loose.clear()
+        for own in self.tallies:
+            own.clear()
         for place in range(source.count):
             mail = source.mail(place)
             mail.source_place = place
             if mail.link == NO_LINK:
                 self.loose.append(mail)
+            if mail.rule.form == TALLY:
+                self.tallies[mail.owner].append(mail)
 
     def load_nothing(self) -> None:
         self.empty = self.algebra.only_empty()
@@ -68,12 +75,24 @@ class NetworkSuccessors:
         self.excluded = self.source.apart_from(self.source.count)
         self.consumed = None
 
-    def receive(self, mail: Mail, rest: QueueSet | None) -> bool:
+    def receive(self, mail: Mail, rest: QueueSet | None, tally: Mail | None) -> bool:
         """Keep what can be in flight beside a message, and `rest` in its queue. Return False if nothing can."""
         self.receive_nothing()
-        if mail.number == NO_MESSAGE:
+        if mail.number == NO_MESSAGE and tally is None:
             return True
-        self.excluded = self.source.apart_from(mail.source_place)
+        if mail.number != NO_MESSAGE:
+            self.excluded = self.source.apart_from(mail.source_place)
+        if tally is not None:
+            copy_into(self.both, self.excluded, self.source.stride - 1)
+            add_bits(self.both, self.source.apart_from(tally.source_place), self.source.stride - 1)
+            add_bit(self.both, tally.source_place)
+            self.excluded = self.both
+            for own in self.tallies:
+                left = 0
+                for other in own:
+                    left += not has_bit(self.both, other.source_place)
+                if len(own) and not left and own[0].owner != tally.owner:
+                    return False
         if mail.rule.form == BAG and not self._flag_of(mail):
             self.consumed = mail
         for link in range(self.join.links):
@@ -97,7 +116,7 @@ class NetworkSuccessors:
 
     def sends_live(self, effect: StepEffect, key: JoinKey) -> bool:
         index = 0
-        while index < effect.count and not self.dead.keeps(key, mail_at(effect.changes, index)):
+        while index < effect.count and (mail_at(effect.changes, index).rule.form == TALLY or not self.dead.keeps(key, mail_at(effect.changes, index))):
             index += 1
         return index < effect.count
 

@@ -27,6 +27,7 @@ class ViewNode:
     rank: Small = 0
     mark: Small = 0
     stale: int = 0
+    partial: ViewNode | None = None
     later: list[ViewNode] = field(default_factory=list)
     earlier: list[ViewNode] = field(default_factory=list)
 
