@@ -101,6 +101,13 @@ class EmitContext:
     def fail_at(self, site: int) -> Callable[[Value], None]:
         return lambda condition: self.fail_if(condition, site)
 
+    def fail_guard(self, kind: str, site: int) -> None:
+        """Emit the end of a step whose `require` or `within` is false."""
+        assert self.on_guard is not None
+        if self.system.sites[site].is_capacity:
+            self.coverage.end_step(is_pruned=True)
+        self.on_guard(kind, site)
+
     # -- locals and variables
 
     def variable_ref(self, index: int, state: int) -> PackedRef:

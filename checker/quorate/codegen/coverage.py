@@ -3,6 +3,9 @@
 The sites are each `require`, `within` and `if` of an action, and each quantifier of a property whose range may be empty
 (its first bit means that it had an element, its second that it was evaluated). Quantifiers in action guards are not
 tracked: they are the inner loops of the search, and the enclosing `require` already reflects their result.
+
+If a capacity prunes, each send is a site too. Its first bit means that a step which reached it was taken, and its
+second that a capacity pruned such a step.
 """
 
 from __future__ import annotations
@@ -20,10 +23,12 @@ SITES_PER_WORD = 32
 
 @dataclass(frozen=True)
 class CoveragePlan:
-    """The layout of one entry point's coverage bits: the index of its first word, and its sites in order."""
+    """The layout of one entry point's coverage bits: the index of its first word, and its sites in order.
+    `sends` are those of the sites that mark a send."""
 
     first_word: int
     sites: tuple[int, ...]
+    sends: tuple[int, ...] = ()
 
     @functools.cached_property
     def words(self) -> int:
@@ -31,7 +36,7 @@ class CoveragePlan:
         return -(-len(self.sites) // SITES_PER_WORD)
 
 
-def plan_coverage(system: ir.System) -> tuple[CoveragePlan, ...]:
+def plan_coverage(system: ir.System, *, only_sends: bool = False) -> tuple[CoveragePlan, ...]:
     """Return one coverage plan per action, followed by one per property."""
     plans, first = [], 0
     action_sites = [
@@ -43,7 +48,9 @@ def plan_coverage(system: ir.System) -> tuple[CoveragePlan, ...]:
         [site for _, site in _part_sites(prop)] if not prop.is_step_invariant else [] for prop in system.properties
     ]
     for sites in (*action_sites, *property_sites):
-        plan = CoveragePlan(first, tuple(dict.fromkeys(sites)))
+        distinct = tuple(dict.fromkeys(sites))
+        sends = tuple(site for site in distinct if system.sites[site].kind == ir.SEND)
+        plan = CoveragePlan(first, sends if only_sends else distinct, sends)
         plans.append(plan)
         first += plan.words
     return tuple(plans)

@@ -69,8 +69,7 @@ def _emit_statement(ctx: EmitContext, node: ir.Statement) -> None:
                 if kind == "assert":
                     ctx.frame.on_fault(site)
                 else:
-                    assert ctx.on_guard is not None
-                    ctx.on_guard(kind, site)
+                    ctx.fail_guard(kind, site)
             ctx.coverage.mark(site, 0)
 
 

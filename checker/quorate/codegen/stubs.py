@@ -5,7 +5,8 @@ checks of its successor. The result of a lookup is a `StubResult`, or else the a
 
     count, (length, ending, kept bits of each word, new bits of each word, (effect number, operand words...)...)...
 
-An ending is an `Ending`, plus the position of a site among those of the stub.
+An ending is an `Ending`, plus the position of a site among those of the stub. The numbers beyond the stub's effects
+stand for its send sites, and have no operands.
 """
 
 from __future__ import annotations
@@ -97,13 +98,12 @@ def apply_outcome(ctx: EmitContext, stub: InterpretedAction, outcome: Value) -> 
     if stub.effects:
         _apply_effects(ctx, stub, outcome)
     ending = b.load_at(outcome, int(OutcomeWord.ENDING))
-    assert ctx.on_guard is not None
     with b.if_(b.icmp_unsigned("!=", ending, i64(Ending.TAKEN))):
         ctx.fail_if(b.icmp_unsigned("==", ending, i64(Ending.FAILED)), stub.sites[0])
         for position, site in enumerate(stub.sites[1:], 1):
             with b.if_(b.icmp_unsigned("==", ending, i64(Ending.FAILED + position))):
-                ctx.on_guard("within", site)
-        ctx.on_guard("require", stub.sites[0])
+                ctx.fail_guard("within", site)
+        ctx.fail_guard("require", stub.sites[0])
 
 
 def _apply_effects(ctx: EmitContext, stub: InterpretedAction, outcome: Value) -> None:
@@ -119,6 +119,9 @@ def _apply_effects(ctx: EmitContext, stub: InterpretedAction, outcome: Value) ->
                     _load_operand(ctx, operand, b.gep(outcome, position.get()))
                     position.add(i64(word_count(operand.type)))
                 ctx.emit_statements(effect.body)
+        for number, site in enumerate(stub.send_sites, len(stub.effects)):
+            with b.if_(b.icmp_unsigned("==", wanted, i64(number))):
+                ctx.coverage.mark(site, 0)
 
 
 def _load_operand(ctx: EmitContext, operand: ir.Local, address: Value) -> None:

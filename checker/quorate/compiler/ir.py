@@ -15,7 +15,7 @@ from quorate.data.errors import Span
 from quorate.data.property_kinds import KindPredicates, PropertyKind
 from quorate.language.params import Expression
 from quorate.language.source.locations import is_generated_path
-from quorate.language.types import Type
+from quorate.language.types import BoolType, Type
 
 NO_SITE = -1
 """The site of a compiler-generated operation that cannot fail."""
@@ -367,7 +367,8 @@ class Site:
     """The location of a check that may fail. `kind` is "range", "index", …, "require", "within" or "assert".
     `is_written` is false for a compiler-generated condition, which coverage ignores. `in_history` is true for a check
     that the model without history variables does not make. `is_late` is true for the guards of `Network(late=N)`.
-    `in_extremum` is true for the test for None in `min` or `max`, which also fails where Python compares no None."""
+    `in_extremum` is true for the test for None in `min` or `max`, which also fails where Python compares no None.
+    `is_capacity` is true for the guard that prunes a send to a full network."""
 
     kind: str
     span: Span = field(compare=False, repr=False)
@@ -375,11 +376,21 @@ class Site:
     in_history: bool = field(default=False, compare=False, repr=False)
     is_late: bool = field(default=False, compare=False, repr=False)
     in_extremum: bool = field(default=False, compare=False, repr=False)
+    is_capacity: bool = field(default=False, compare=False, repr=False)
 
     @property
     def is_by_author(self) -> bool:
         """False also for the code of faults and scenarios, which coverage does report."""
         return self.is_written and not is_generated_path(self.span.path)
+
+
+SEND = "send"
+"""The kind of site of a `send_marker`."""
+
+
+def send_marker(site: int) -> Branch:
+    """Return the empty branch that marks each send of a model whose capacity prunes (see `codegen/coverage.py`)."""
+    return Branch(Const(BoolType(), True), (), (), site)
 
 
 @dataclass(frozen=True)

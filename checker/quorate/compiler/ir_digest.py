@@ -117,7 +117,7 @@ def part_digest(node: ir.ActionIR | ir.PropertyIR) -> CodeDigest:
 
 
 def _site_kind(site: ir.Site) -> str:
-    return f"{site.kind} {site.is_written} {site.is_by_author} {site.in_history} {site.is_late}"
+    return f"{site.kind} {site.is_written} {site.is_by_author} {site.in_history} {site.is_late} {site.is_capacity}"
 
 
 @once_per_object

@@ -49,6 +49,11 @@ class InterpretedAction(ir.ActionIR):
         return [guard.site for guard in self.body if isinstance(guard, ir.Guard)]
 
     @property
+    def send_sites(self) -> list[int]:
+        """The sites of its send markers. The last one stands for any other send."""
+        return [node.site for node in self.body if isinstance(node, ir.Branch) and node.site is not None]
+
+    @property
     def inputs(self) -> dict[str, ir.Expr]:
         """What a step depends on beside the state. Machine code packs these values like variables."""
         arguments: dict[str, ir.Expr] = {c.name: ir.Local(c.domain.type, c.slot) for c in self.choices}

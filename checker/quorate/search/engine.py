@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
 from typing import TYPE_CHECKING, ClassVar
 
@@ -15,6 +15,7 @@ from quorate.data.results import Counted, Progress, PropertyResult, Symmetry
 from quorate.host.deadline import Deadline
 from quorate.search.expander import Expander
 from quorate.search.options import SearchOptions
+from quorate.search.pruned_sends import SendCoverage, decode_sends
 from quorate.search.results import SearchStats
 
 if TYPE_CHECKING:
@@ -134,6 +135,12 @@ class SearchEngine(ABC):
     def coverage(self) -> list[int] | None:
         """The condition coverage bits, in the word layout of `quorate.codegen.coverage`."""
         return None
+
+    def send_coverage(self) -> Iterable[SendCoverage]:
+        """Return the sends that the steps have reached, if a capacity prunes. A search cannot pass without them."""
+        words = self.coverage
+        assert words is not None
+        return decode_sends(self.kernel.system, self.kernel.coverage_plans, words)
 
     def digest(self) -> str | None:
         """Return a hash of what the search has reached, in 16 hexadecimal digits."""

@@ -57,10 +57,14 @@ class CheckpointCodec:
         spans: dict[str, dict[Span, int]] = {}
         self.site_keys: list[str] = []
         self.sites: dict[str, int] = {}
+        senders = {
+            site: action.name for action, plan in zip(system.actions, plans, strict=False) for site in plan.sends
+        }
         for number, site in enumerate(system.sites):
-            # A helper is inlined at every call, but all its copies share one key.
-            ranks = spans.setdefault(site.kind, {})
-            self.site_keys.append(f"{site.kind} {ranks.setdefault(site.span, len(ranks))}")
+            # A helper is inlined at every call, but all its copies share one key. Only sends count by action.
+            kind = f"{site.kind} in {senders[number]}" if number in senders else site.kind
+            ranks = spans.setdefault(kind, {})
+            self.site_keys.append(f"{kind} {ranks.setdefault(site.span, len(ranks))}")
             self.sites.setdefault(self.site_keys[-1], number)
 
     def to_data(self, checkpoint: Checkpoint) -> dict[str, Any]:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from quorate.analyses.prove.proof_cache import ProofCache
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import InternalError, QuorateError
+from quorate.data.reasons.inconclusive import SendAlwaysPruned
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import PROVED_STATUSES, Inconclusive, Induction, Proof, Proved, Violated
 from quorate.host.deadline import Deadline
@@ -181,6 +182,9 @@ def _discharge_assumptions(proof: Proof, *, was_pruned: bool) -> Proof:
 def _attach_proof(prop: PropertyResult, proof: Proof | None, model: Model, search: SearchEngine) -> PropertyResult:
     # No lemma can prove a violated property, so its CTI is of no use.
     if proof is None or isinstance(prop.verdict, Violated):
+        return prop
+    # A proof within the same capacity misses the same steps.
+    if isinstance(getattr(prop.verdict, "why", None), SendAlwaysPruned) and not proof.scope.free:
         return prop
     if proof.cti is not None:
         proof = dataclasses.replace(proof, cti=_mark_reachability(proof.cti, model, search))

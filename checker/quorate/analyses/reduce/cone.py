@@ -165,7 +165,11 @@ class Cone:
 
     def _slice_body(self, body: tuple[ir.Statement, ...]) -> tuple[ir.Statement, ...]:
         # Going backwards finds most needed locals in one pass.
-        return tuple(reversed([self._slice_statement(node) for node in reversed(body) if self._is_needed(node)]))
+        kept = (node for node in reversed(body) if self._is_send_marker(node) or self._is_needed(node))
+        return tuple(reversed([self._slice_statement(node) for node in kept]))
+
+    def _is_send_marker(self, node: ir.Statement) -> bool:
+        return isinstance(node, ir.Branch) and node.site is not None and self.system.sites[node.site].kind == ir.SEND
 
     def _slice_statement(self, node: ir.Statement) -> ir.Statement:
         match node:

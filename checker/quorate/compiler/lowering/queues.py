@@ -14,6 +14,7 @@ from quorate.compiler.lowering.conversion import has_type
 from quorate.compiler.lowering.equality import equals
 from quorate.compiler.lowering.late_messages import guard_send
 from quorate.compiler.lowering.values import convert, hoist, lower_value
+from quorate.language.capacity_bounds import pruning_networks
 from quorate.language.networks import PruningNetworkType
 from quorate.language.types import (
     EnumType,
@@ -43,19 +44,23 @@ def queue_of(ctx: LoweringContext, message: ir.Expr, network: ir.Target, kind: N
 
 def bounded_send(ctx: LoweringContext, kind: NetworkType, send: ir.Update, node: ast.AST) -> tuple[ir.Statement, ...]:
     """Return a send with the guards of `late=` and of a capacity that prunes."""
-    if not isinstance(kind, PruningNetworkType):
+    if not pruning_networks(ctx.model):
         return guard_send(ctx, send)
+    marker = ir.send_marker(ctx.new_site(ir.SEND, node))
+    if not isinstance(kind, PruningNetworkType):
+        return *guard_send(ctx, send), marker
     prelude: list[ir.Assign] = []
     if kind.capacity_span is None:
-        site = ctx.new_site("within", node, is_written=False)
+        guard = ir.Site("within", ctx.span(node), is_written=False, in_history=ctx.sees_history, is_capacity=True)
+        site = ctx.add_site(guard)
     else:
         # A faulty message fails even if the network is full.
         send = replace(send, arguments=(hoist(ctx, send.arguments[0], prelude),))
-        site = ctx.shared_site(ir.Site("within", kind.capacity_span, is_written=False))
+        site = ctx.shared_site(ir.Site("within", kind.capacity_span, is_written=False, is_capacity=True))
     *guards, update = guard_send(ctx, send)
     limit = ir.Const(IntType(kind.capacity, kind.capacity), kind.capacity)
     has_room = ir.Operate(BOOL, "lt", (length_of(ctx, _read_queue(kind, send.target)), limit))
-    return *prelude, *guards, ir.Guard("within", has_room, site), update
+    return *prelude, *guards, marker, ir.Guard("within", has_room, site), update
 
 
 def lower_clear(ctx: LoweringContext, kind: NetworkType, network: ir.Target, node: ast.Call) -> list[ir.Statement]:

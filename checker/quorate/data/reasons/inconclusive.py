@@ -91,6 +91,15 @@ class NeedsCapacity:
 
 
 @dataclass(frozen=True)
+class SendAlwaysPruned:
+    """A send at `location` that `action` reaches only in steps that a capacity prunes. `remedies` raise it."""
+
+    action: str
+    location: str
+    remedies: tuple[str, ...]
+
+
+@dataclass(frozen=True)
 class UndecidedUnderLoss:
     """A temporal property that holds if the `network` loses no message. `why` says what kept it from being decided
     under fair loss: an obstacle in the model, or the reason why that search or proof ended."""
@@ -204,6 +213,7 @@ StopReason = (
     | NumberTooLarge
     | RunHasTooManyMessages
     | NeedsCapacity
+    | SendAlwaysPruned
     | UndecidedUnderLoss
     | EvaluationFailed
     | BoundsHit
@@ -276,6 +286,9 @@ def describe_reason(reason: InconclusiveReason) -> str:
             return "a run sends too many distinct messages to be stored; give the network a large capacity="
         case NeedsCapacity(network):
             return f"only the exact search decides this property, and it needs a capacity= for {network}"
+        case SendAlwaysPruned(action, location, remedies):
+            problem = f"the capacity prunes every step of {action} that reaches the send at {location}"
+            return f"{problem}; try {join_names(remedies)}"
         case UndecidedUnderLoss():
             return _describe_undecided_under_loss(reason)
         case EvaluationFailed():

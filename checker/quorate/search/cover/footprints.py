@@ -115,7 +115,8 @@ class Footprints:
         # The guards come last, since any of them may follow a send.
         updates = (statement for effect in effects for statement in effect.body if isinstance(statement, ir.Update))
         guards = (statement for statement in stub.body if isinstance(statement, ir.Guard))
-        return replace(stub, body=(*updates, *guards), locals=tuple(builder.locals), effects=tuple(effects))
+        markers = map(ir.send_marker, stub.send_sites)
+        return replace(stub, body=(*markers, *updates, *guards), locals=tuple(builder.locals), effects=tuple(effects))
 
 
 def _ranks_in(kind: Type) -> Sequence[int | None]:

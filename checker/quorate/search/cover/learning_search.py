@@ -60,6 +60,7 @@ class LearningSearch(CoveringSearch):
         self.tables.on_error = lambda error: self.program.abort(error)
 
     def _link(self, code: CompiledModule) -> None:
+        super()._link(code)
         self.tables.link(code)
         self.tables.optimize()
 

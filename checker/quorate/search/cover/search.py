@@ -13,6 +13,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from quorate.codegen.coverage import plan_coverage
 from quorate.codegen.llvm.jit import CompiledModule, compile_module
 from quorate.codegen.native.primitives import Words
 from quorate.codegen.native.program import WORD, NativeProgram
@@ -35,7 +36,8 @@ from quorate.search.cover.engine_setup import (
 from quorate.search.cover.layout import CoverLayout
 from quorate.search.cover.plan import CoverPlan
 from quorate.search.cover.round_plan import RoundPlan, plan_rounds
-from quorate.search.cover.steps_codegen import emit_model_code
+from quorate.search.cover.steps_codegen import COVERAGE_LINK, emit_model_code
+from quorate.search.pruned_sends import SendCoverage, decode_sends
 
 if TYPE_CHECKING:
     from concurrent.futures import Executor, Future
@@ -102,11 +104,17 @@ class CoveringSearch:
         source = SystemSource(emit_model_code, self.layout.system, self.layout.shapes)
         self._compile = functools.partial(compile_module, source, self._cache_dir, unroll=False)
         self._code = self._compile(quick=True)
+        self._send_plans = plan_coverage(self.layout.system, only_sends=True)
+        self._send_words = (ctypes.c_uint64 * sum(sends.words for sends in self._send_plans))()
         possible = 1 + sum(plan.cells[cell].cardinality for cell in plan.channels)
         self._max_room = -(-possible // 64)
 
     def _link(self, code: CompiledModule) -> None:
-        """Connect the stubs in the model's code to their tables. Here there are none."""
+        """Connect the model's code to the memory that it shares with Python."""
+        code.function(COVERAGE_LINK, None, [ctypes.c_uint64])(ctypes.addressof(self._send_words))
+
+    def send_coverage(self) -> Iterator[SendCoverage]:
+        return decode_sends(self.layout.system, self._send_plans, list(self._send_words))
 
     @property
     def memory_bytes(self) -> int:

@@ -12,8 +12,9 @@ from typing import Any, NamedTuple
 
 from quorate.codegen import collections, stubs
 from quorate.codegen.context import EmitFrame
+from quorate.codegen.coverage import CoveragePlan, plan_coverage
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
-from quorate.codegen.llvm.module import I8, I64, POINTER, Function, Module, Value, i64
+from quorate.codegen.llvm.module import I8, I64, POINTER, VOID, Function, Module, Value, i64
 from quorate.codegen.llvm.words import as_value, copy_words, each_word
 from quorate.codegen.loops import each_value
 from quorate.codegen.packing import access, ranking
@@ -31,6 +32,8 @@ from quorate.search.cover.engine import model_code as abi
 from quorate.search.cover.fairness_groups import GroupNumbering
 from quorate.search.symmetry.transposition_codegen import TranspositionEmitter
 
+COVERAGE_LINK = "link_send_coverage"
+"""The function by which the code receives the address of the coverage words of its sends."""
 _STEP_PARAMETERS = {"state": POINTER, "actor": I64, "message": I64, "output": POINTER, "room": I64}
 
 
@@ -49,7 +52,12 @@ class StepShapes(NamedTuple):
 
 def emit_model_code(module: Module, system: ir.System, shapes: StepShapes) -> None:
     numbers = range(len(system.actions))
-    steps = [_LocalStepEmitter(module, system, shapes, number).emit() for number in numbers]
+    plans = plan_coverage(system, only_sends=True)
+    coverage = module.global_array("send_coverage", 1)
+    link, (address,) = begin_function(module, COVERAGE_LINK, VOID, address=I64)
+    link.store(address, coverage)
+    link.ret_void()
+    steps = [_LocalStepEmitter(module, system, shapes, number, plans[number]).emit() for number in numbers]
     b, arguments = begin_function(module, "run_steps", I64, **_STEP_PARAMETERS)
     end = b.variable(I64, i64(0))
     for number in numbers:
@@ -107,7 +115,7 @@ def _if_offered(
 class _LocalStepEmitter:
     """An emitter of the function that appends the steps of one action to the output, from the position `start`."""
 
-    def __init__(self, module: Module, system: ir.System, shapes: StepShapes, number: int) -> None:
+    def __init__(self, module: Module, system: ir.System, shapes: StepShapes, number: int, plan: CoveragePlan) -> None:
         b, arguments = begin_function(module, f"step_{number}", I64, **_STEP_PARAMETERS, start=I64)
         b.function.attributes.append("noinline")
         self.b = b
@@ -118,7 +126,7 @@ class _LocalStepEmitter:
         layout = state_layout(system.variables)
         self.new = b.stack_array(I64, layout.words)
         frame = EmitFrame((self.old, self.old), self.action.locals, lambda site: self.end_step(abi.FAILED, site))
-        self.ctx = new_context(b, system, layout, frame)
+        self.ctx = new_context(b, system, layout, frame, plan)
         self.ctx.on_guard = self.on_guard
         self.ctx.divert_update = self.divert_update
         self.record = b.variable(I64, start)
@@ -153,6 +161,7 @@ class _LocalStepEmitter:
             loops.enter_context(each_candidate(self.ctx, self.action.picks))
             self.next_step = loops.enter_context(b.region("outcome"))
             self.emit_step(queue, outcome)
+        self.ctx.coverage.flush(b.inttoptr(b.load(b.module.global_array("send_coverage", 1)), POINTER))
         b.ret(self.record.get())
         b.finish()
         return b.function
@@ -177,6 +186,7 @@ class _LocalStepEmitter:
         copy_words(b, self.new, self.old, ctx.layout.words)
         ctx.frame.states = (self.new, self.old)
         self.changes.set(i64(0))
+        ctx.coverage.begin_step()
         # The body may assign to its arguments.
         self.group.set(self.fairness_group())
         if queue is not None:
@@ -192,6 +202,7 @@ class _LocalStepEmitter:
             ctx.emit_statements(self.action.body)
         for word in each_word(b, ctx.layout.words):
             self.put(b.add(as_value(word), i64(abi.SUCCESSOR)), b.load_at(self.new, word))
+        ctx.coverage.end_step(is_pruned=False)
         self.end_step(abi.TAKEN, ir.NO_SITE)
 
     def fairness_group(self) -> Value:

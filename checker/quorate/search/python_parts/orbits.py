@@ -113,7 +113,8 @@ class OrbitChecker:
 
     def _on_known_bits(self, outcome: Outcome, key: int, known: int) -> Outcome:
         if outcome.ending != Ending.TAKEN:
-            return outcome
+            # The order of a loop may decide which sends precede the end of the step.
+            return outcome._replace(sends=frozenset())
         bits = outcome.bits | key & known & ~outcome.written
         updates = []
         for update in outcome.updates:

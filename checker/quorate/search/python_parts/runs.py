@@ -8,8 +8,8 @@ its result has the outcomes of all these runs.
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Iterable
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
 from typing import Any, NamedTuple, cast
 
 from quorate.codegen.kernel_abi import Ending
@@ -26,6 +26,7 @@ from quorate.language.late_messages import guard_span
 from quorate.language.model import Model
 from quorate.language.runtime.picks import PickedArguments, all_tapes
 from quorate.language.runtime.reruns import DEFERRING_BODIES
+from quorate.language.source.locations import calling_span
 from quorate.language.state import State, Transition
 from quorate.language.types import NetworkType
 from quorate.language.types.networks import SparseSetType
@@ -44,13 +45,15 @@ CACHED_STATES = 4096
 class Outcome(NamedTuple):
     """One way in which a step ends: it replaces the bits `written` by `bits`, and then makes the `updates`.
 
-    A step that is not taken has its updates too, because a send before its end may overflow.
+    A step that is not taken has its updates too, because a send before its end may overflow. `sends` has the positions
+    of the stub's send sites that the step reaches.
     """
 
     ending: int
     written: int = 0
     bits: int = 0
     updates: tuple[NetworkUpdate, ...] = ()
+    sends: frozenset[int] = frozenset()
 
 
 class StubRun(NamedTuple):
@@ -205,6 +208,7 @@ class StepRunner:
         )
         self.decode_inputs: Callable[[int], dict[str, Any]] = functools.lru_cache(CACHED_VALUES)(self._decode_inputs)
         self._ending_at = functools.cache(self._pruned_ending)
+        self._send_spans = [runs.fallback.system.sites[site].span for site in stub.send_sites]
 
     def _network(self) -> tuple[str, NetworkType]:
         """Return the name and the type of the network that the action receives from."""
@@ -230,10 +234,12 @@ class StepRunner:
         return state, arguments, is_transient
 
     def run_lazily(self, key: int, reads: dict[int, None]) -> tuple[Outcome, ...] | bool:
+        return self._result_of(self._lazy_outcomes(key, reads))
+
+    def _lazy_outcomes(self, key: int, reads: dict[int, None]) -> Iterator[Outcome]:
         state, arguments, is_transient = self._begin(key)
         reads[self.input_mask << self.runs.state_bits] = None
         call = self.runs.lazy.run_postponed if is_transient else self.runs.lazy.call
-        outcomes: dict[Outcome, None] = {}
         for tape in all_tapes(self.action.name):
             view = self.runs.lazy.view(state, reads, frozen=False)
             try:
@@ -252,18 +258,44 @@ class StepRunner:
                     # Another order of a set may fail, and only the plain interpreter tries those.
                     raise NeedsWholeState
                 updates = [update for update in updates if update.variable in self.runs.bounded_networks]
-            outcomes[outcome._replace(updates=in_canonical_order(updates, self.runs.bounded_networks))] = None
-        return self._result_of(outcomes)
+            yield outcome._replace(updates=in_canonical_order(updates, self.runs.bounded_networks))
 
     def run_plainly(self, key: int) -> tuple[Outcome, ...] | bool:
         state, arguments, _ = self._begin(key)
-        results = self.runs.model._interpreter.outcomes(self.action, arguments, self.runs.decode(state))
+        results = self.runs.model._interpreter.runs(self.action, arguments, self.runs.decode(state))
         return self._result_of(self._outcome_of(step) for _, step in results)
 
     def _result_of(self, outcomes: Iterable[Outcome]) -> tuple[Outcome, ...] | bool:
-        listed = tuple(outcomes)
-        self.runs.has_picked |= len(listed) > 1
-        return False if listed == (Outcome(Ending.DISABLED),) else listed
+        """Return the distinct outcomes, each with the sends of its runs. `outcomes` makes each run on demand."""
+        sends: dict[Outcome, set[int]] = {}
+        with self._recording_sends() as reached:
+            for outcome in outcomes:
+                sends.setdefault(outcome, set()).update(reached)
+                reached.clear()
+        self.runs.has_picked |= len(sends) > 1
+        if list(sends) == [Outcome(Ending.DISABLED)]:
+            return False
+        return tuple(outcome._replace(sends=frozenset(positions)) for outcome, positions in sends.items())
+
+    @contextmanager
+    def _recording_sends(self) -> Iterator[set[int]]:
+        """Yield the set that receives the position of each send site that a run reaches."""
+        reached: set[int] = set()
+        # The view of each step copies the attributes of the model.
+        attributes = vars(self.runs.model)
+        if self._send_spans:
+            attributes["_before_send"] = lambda: reached.add(self._position_of_send(calling_span()))
+        try:
+            yield reached
+        finally:
+            attributes.pop("_before_send", None)
+
+    def _position_of_send(self, call: Span | None) -> int:
+        for position, span in enumerate(self._send_spans):
+            # The instruction of a call that spans several lines may start later than its syntax.
+            if call is not None and _end_of(call) == _end_of(span):
+                return position
+        return len(self._send_spans) - 1
 
     def _outcome_of(self, step: Transition | None) -> Outcome:
         if step is None:
@@ -285,6 +317,10 @@ class StepRunner:
 
 def _fails(result: bool | tuple[Outcome, ...] | None) -> bool:
     return result is None or (isinstance(result, tuple) and any(item.ending == Ending.FAILED for item in result))
+
+
+def _end_of(span: Span) -> tuple[str, int, int]:
+    return span.path, span.end_line, span.end_column
 
 
 def _contains(outer: Span, inner: Span) -> bool:

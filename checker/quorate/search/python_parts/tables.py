@@ -158,8 +158,9 @@ class Tables:
     def _encode_outcomes(self, stub: InterpretedAction, outcomes: Sequence[Outcome]) -> list[int]:
         count = self._layout.words
         words = [len(outcomes)]
-        for ending, written, bits, updates in outcomes:
-            effects: list[int] = []
+        for ending, written, bits, updates, sends in outcomes:
+            # The sends come first, because any update may end the step.
+            effects = [len(stub.effects) + position for position in sorted(sends)]
             for update in updates:
                 if encoded := self._encode_effect(stub, update):
                     effects += encoded

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.advice import CommandGoal, SuggestedCommand
-from quorate.data.reasons.inconclusive import UndecidedUnderLoss
+from quorate.data.reasons.inconclusive import SendAlwaysPruned, UndecidedUnderLoss
 from quorate.data.reasons.size_advice import MAX_SUGGESTIONS, SizeAdvice
 from quorate.data.reasons.vacuous import NothingCanFail
 from quorate.data.results import CheckResult
@@ -70,7 +70,7 @@ def suggest_next_steps(
             return _suggest_larger_check(model, result, options) if can_enlarge else []
         case Vacuous():
             return [suggest_explore(options.model)]
-        case Inconclusive(why=UndecidedUnderLoss()):
+        case Inconclusive(why=UndecidedUnderLoss() | SendAlwaysPruned()):
             return []
         case Inconclusive(_, cause):
             if options.store is not None:
