@@ -3,6 +3,7 @@
 import pytest
 
 from quorate import Int, Message, Network, check
+from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import DeclarationError
 from quorate.data.reasons.symmetry import suggest_symmetric_rewrite
@@ -74,6 +75,17 @@ def test_cpython_and_reduce_prune_alike(build, options):
     )
     assert summary(interpreted) == summary(compiled)
     assert summary(check(build(options), reduce=True))[::2] == summary(compiled)[::2]
+
+
+@pytest.mark.parametrize("options", ["duplicates=False", 'order="fifo"'])
+@pytest.mark.parametrize("read", ["", "waiting = len(self.network)\n            "])
+def test_an_unbounded_network_keeps_the_symmetry_of_a_broadcast_in_cpython(build, monkeypatch, options, read):
+    """Which of the two sends precede a full bag depends on the order of the loop."""
+    send = "self.network.send(self.Ask(src=s, dst=p, term=0))"
+    body = f"{read}if p == s: {send}\n            else: {send}"
+    monkeypatch.setattr(reduction, "MIN_STATES_TO_REDUCE", 1)
+    model = type(build(options, body, "self.N"))(**{"network.capacity": 4 if "False" in options else 1})
+    assert check(ModelBuild(model, interpreted=["tell"]), strategy="exact").symmetry.nodes == ("N",)
 
 
 @pytest.mark.parametrize("options", [BAG, FIFO])

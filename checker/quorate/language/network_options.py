@@ -43,7 +43,7 @@ def option_error(model: Any, network: str, keyword: str) -> ParameterError | Non
     networks = model._declarations(Network)
     prefix = f"parameter {network}.{keyword}"
     if keyword != "capacity" and networks[network]._may_be_set:
-        hint = f"declare {network} with duplicates=False, loss=True and a capacity"
+        hint = f"declare {network} with duplicates=False and loss=True"
         return ParameterError(f"{prefix} does not apply to the default network, which keeps every message", hint=hint)
     if keyword == "late" and len(networks) > 1:
         hint = "carry all message types in one network"
@@ -74,6 +74,15 @@ def apply_network_options(model: Any) -> None:
             network.capacity = ScaledCapacity(options["capacity"], counts={})
         if "when_full" in options:
             network._prunes_when_full = options["when_full"] is WhenFull.PRUNE
+            network._stops_when_full = not network._prunes_when_full
+
+
+def prune_overflows(model: Any) -> None:
+    """Replace each network in `model._declared` by a copy that prunes, unless it has `when_full="error"`."""
+    for name, declared in model._declared.items():
+        if isinstance(declared, Network) and not declared._stops_when_full:
+            network = model._declared[name] = copy.copy(declared)
+            network._prunes_when_full = True
 
 
 def bound_span(model: Any, network: str, keyword: str, value: int) -> Span:

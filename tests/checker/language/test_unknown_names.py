@@ -308,11 +308,11 @@ class Base(Model):
 
 class Unordered(Base):
     Ping = Base.Ping
-    network = Network(Ping, duplicates=False, capacity=4)
+    network = Network(Ping, duplicates=False)
 
 class Ordered(Base):
     Ping = Base.Ping
-    network = Network(Ping, order="fifo", capacity=4)
+    network = Network(Ping, order="fifo")
 
 class Lossy(Base):
     Ping = Base.Ping

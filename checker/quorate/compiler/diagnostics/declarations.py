@@ -106,13 +106,13 @@ class Counter(Model):
     Entry(
         "Q009",
         "invalid network",
-        'A network must list its messages. `duplicates=False` and `order="fifo"` also need `capacity=`.',
+        'A network must list its messages. `when_full="error"` needs a `capacity=`.',
         """\
 class Election(Model):
     Server = Node(3)
     Vote = Message(src=Server, dst=Server)
-    network = Network(Vote, order="fifo")
-    #         ^^^^^^^^^^^^^^^^^^^^^^^^^^^
+    network = Network(Vote, order="fifo", when_full="error")
+    #         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
 """,
     ),
     Entry(

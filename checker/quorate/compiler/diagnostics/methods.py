@@ -203,7 +203,7 @@ class Counter(Model):
         "Q618",
         "property that waits for an empty default network",
         "The default network keeps every message, so it is empty only before the first send. Declare it with "
-        "`loss=True`, or with `duplicates=False` and a capacity.",
+        "`loss=True`, or with `duplicates=False`.",
         """\
 class Replicas(Model):
     Write = Message(value=Int(0, 1))

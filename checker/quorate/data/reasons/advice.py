@@ -146,9 +146,19 @@ class HiddenBugWarning:
     remark: Diagnostic
 
 
+@dataclass(frozen=True)
+class DefaultCapacity:
+    """The bound at which a search has pruned an unbounded `network`: of each link, if it `has_links`."""
+
+    network: str
+    capacity: int
+    has_links: bool
+
+
 type AdviceNote = (
     ExpectedViolationMissed
     | UntakenActions
+    | DefaultCapacity
     | ParametersFromFolder
     | SuggestInvariant
     | LargestVariable
@@ -177,6 +187,10 @@ def describe_note(note: AdviceNote) -> str:
             return f"{model} has a deliberate bug: it violates {name} with {at}"
         case UntakenActions(actions):
             return f"Never taken: {join_names(actions)}"
+        case DefaultCapacity(network, capacity, has_links):
+            limit = f"{pluralize(capacity, 'message')} {'on each link' if has_links else 'in transit'}"
+            option = f"-p {network}.capacity={capacity + 1}"
+            return f"{network} is unbounded, but the search allowed only {limit}.\nTo raise that bound, add {option}"
         case ParametersFromFolder(stored, defaults):
             return f"The resumed search uses {stored}. A new search would use {defaults}."
         case SuggestInvariant(variable):

@@ -27,7 +27,11 @@ def declaration_repairs(model: type[Model], faults: Container[str], observed: Co
     """Yield candidates that change one declaration, each with its tradeoff. A network that is `observed` by a property
     is never made to keep its messages, because that would change the property's meaning."""
     for name, declared in model._declarations(Declaration).items():
-        if isinstance(declared, Network) and declared.form != "fifo" and declared.capacity is not None:
+        if (
+            isinstance(declared, Network)
+            and declared.form != "fifo"
+            and (declared.capacity is not None or declared._is_unbounded)
+        ):
             yield Candidate((Edit(name, 0, "declared", FIFO_ORDER),), 3, tradeoff="keeps order")
         if isinstance(declared, Network) and declared.loss is True:
             yield Candidate((Edit(name, 0, "declared", NO_LOSS),), 3, tradeoff="is sent again")

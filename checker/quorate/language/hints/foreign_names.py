@@ -42,7 +42,7 @@ NAME_ADVICE = {
     "ghost auxiliary": "write `History(Bool(init=False))` for a variable that only lemmas read",
     "actor nodes modelvalue symmetric symmetry": "write `Worker = Node(2)` for a type of interchangeable identities",
     "proctype thread": "write `@process(w=Worker)` on a generator method that yields between its steps",
-    "chan channel mailbox": 'write `Network(Ping, order="fifo", capacity=4)` for a queue of 4 messages on each link',
+    "chan channel mailbox": 'write `Network(Ping, order="fifo")` for a queue on each link',
     "event msg mtype": "write `Ping = Message(src=Worker, dst=Worker)`",
     "send broadcast": "a network sends: write `self.network.send(m)` in an action, once for each message",
     "on onmsg onmessage handler recv": "write `@receive(Ping)` on a method that takes the message",

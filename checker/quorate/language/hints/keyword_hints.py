@@ -11,8 +11,8 @@ from quorate.language.hints.foreign_names import advise_on_keyword
 
 DELIVERY_MODELS = (
     "`Network(Ping)` may lose, duplicate and reorder messages",
-    "`Network(Ping, duplicates=False, capacity=4)` is a bag, which only reorders them",
-    '`Network(Ping, order="fifo", capacity=4)` has a queue for each link',
+    "`Network(Ping, duplicates=False)` is a bag, which only reorders them",
+    '`Network(Ping, order="fifo")` has a queue for each link',
 )
 OTHER_KEYWORDS = {
     "arguments": "gives the type of a parameter of the method, as in `w=Worker`",

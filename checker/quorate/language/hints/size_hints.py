@@ -19,19 +19,17 @@ SIZE_KEYWORDS = {
     "Seq": ("max_len", "the most elements that the sequence can hold"),
     "Bag": ("capacity", "the most elements that the bag can hold"),
     "Set": ("capacity", "the most elements that the set can hold"),
-    "Network": ("capacity", "the most messages that can be in transit at once"),
     "Timer": ("most", "the most ticks that the timer can be set to"),
     "Version": ("slots", "the most versions that can be in use at once"),
 }
 """The keyword that sets the size of each declaration, and its meaning."""
-PER_LINK = "the most messages that can be in transit at once (on each link, if the order is FIFO)"
 
 
-def hint_for_running_call(declaration: str, meaning: str | None = None) -> str:
-    """Suggest a size for the `declaration` that the user's code is calling. `meaning` replaces the usual one."""
+def hint_for_running_call(declaration: str) -> str:
+    """Suggest a size for the `declaration` that the user's code is calling."""
     span = calling_span()
     source = None if span is None else _sized_source_at(span, declaration)
-    return _hint(declaration, source, meaning)
+    return _hint(declaration, source)
 
 
 def _sized_source_at(span: Span, declaration: str) -> str | None:
@@ -56,7 +54,7 @@ def hint_for_large_set(model: type, name: str) -> str | None:
     candidates = [call for call in _calls_of(declared.node, "Set") if _keyword_value(call, "capacity") is None]
     if len(candidates) != 1:
         return None
-    return _hint("Set", _with_size(declared.node, candidates[0], "Set"), None)
+    return _hint("Set", _with_size(declared.node, candidates[0], "Set"))
 
 
 def hint_for_unbounded_int(model: type, name: str) -> str:
@@ -82,10 +80,10 @@ def link_length(model: type, network: str, messages: Iterable[Any], src: str, ds
     return " + ".join(f"sum({is_on_link} for queued in {network}.of({name}))" for name in names)
 
 
-def _hint(declaration: str, source: str | None, meaning: str | None) -> str:
-    keyword, usual_meaning = SIZE_KEYWORDS[declaration]
+def _hint(declaration: str, source: str | None) -> str:
+    keyword, meaning = SIZE_KEYWORDS[declaration]
     edit = f"add {keyword}={EXAMPLE_SIZE}" if source is None else f"write {source}"
-    return f"{edit}, with your own number: {keyword} is {meaning or usual_meaning}"
+    return f"{edit}, with your own number: {keyword} is {meaning}"
 
 
 def _with_size(root: ast.AST, call: ast.Call, declaration: str) -> str:

@@ -30,7 +30,7 @@ COMPARISONS: dict[type, Callable[[int, int], bool]] = {
     ast.GtE: operator.ge,
 }
 EMPTINESS_HINT = (
-    "declare the Network with loss=True, or with duplicates=False and a capacity; "
+    "declare the Network with loss=True, or with duplicates=False; "
     "to test whether a message was ever sent, look for its fields"
 )
 

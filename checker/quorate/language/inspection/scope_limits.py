@@ -7,6 +7,7 @@ from typing import Any
 
 from quorate.data.proof_scope import ProofScope, ScopeLimit
 from quorate.language.actions import ActionDeclaration
+from quorate.language.capacity_bounds import pruning_networks
 from quorate.language.code_analysis.constant_reads import model_constants
 from quorate.language.collections import Map, Seq
 from quorate.language.declarations import Declaration, Int, Record, Tuple
@@ -14,7 +15,7 @@ from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.model import Model
 from quorate.language.networks import Network
 from quorate.language.node_declarations import Node, Party
-from quorate.language.params import NodeCount, Param, evaluate_constant, parameters_in
+from quorate.language.params import NodeCount, Param, ScaledCapacity, evaluate_constant, parameters_in
 from quorate.language.versions import Version
 
 KIND_ORDER = ("constant", "nodes", "range", "capacity")
@@ -72,6 +73,8 @@ def _named_parts(model: Model) -> Iterator[tuple[str, Declaration]]:
 def _limit_of(model: Model, name: str, declared: Declaration) -> ScopeLimit | None:
     values = model._meta.parameters_in_use
     capacity = getattr(declared, "capacity", None)
+    if capacity is None and (network := pruning_networks(model).get(declared.name or "")) is not None:
+        capacity = ScaledCapacity(network.capacity, counts={})
     match declared:
         case Node(n=count) if not isinstance(declared, Party):
             # A count that cannot change is no parameter.

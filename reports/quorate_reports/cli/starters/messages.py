@@ -21,7 +21,7 @@ class SharedNote(Model):
     note = Map(Phone, Int(0, 2), init=0)
     edits = Int(0, 2, init=0)
     # each message arrives once, at any time, and may overtake others
-    network = Network(Changed, duplicates=False, capacity=2)
+    network = Network(Changed, duplicates=False)
 
     @action(p=Phone)
     def edit(self, p):

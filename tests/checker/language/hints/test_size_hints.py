@@ -16,7 +16,6 @@ class Sample(Model):
     top = Param(99999)
     Peer = Node(2)
     Big = Int(0, top)
-    Ping = Message(src=Peer, dst=Peer)
     Data = Message(value=Big)
     done = Bool(init=False)
     {declarations}
@@ -37,13 +36,6 @@ def load(tmp_path_factory):
 
 # Each declaration has its error code, the declaration that the hint shows, and a word of the number's meaning.
 CASES = {
-    "x = Network(Ping, duplicates=False)": ("Q009", "x = Network(Ping, duplicates=False, capacity=4)", "in transit"),
-    'x = Network(Ping, order="fifo")': ("Q009", 'x = Network(Ping, order="fifo", capacity=4)', "each link"),
-    "x = Network(\n Ping,  # only pings\n duplicates=False,\n capacity=None,\n)": (
-        "Q009",
-        "x = Network(Ping, duplicates=False, capacity=4)",
-        "in transit",
-    ),
     "x = Set(Int(0, 9999), init=set())": ("Q016", "x = Set(Int(0, 9999), init=set(), capacity=4)", "the set"),
     "x = Map(Peer, Set(Big), init=set())": ("Q016", "x = Map(Peer, Set(Big, capacity=4), init=set())", "the set"),
     "x = Seq(Peer, init=())": ("Q015", "x = Seq(Peer, init=(), max_len=4)", "the sequence"),

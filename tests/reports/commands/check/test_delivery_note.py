@@ -4,7 +4,7 @@ import pytest
 
 from quorate_reports.text.properties import DELIVERY_NOTE
 
-LOSSY = ", duplicates=False, loss=True, capacity=1"
+LOSSY = ", duplicates=False, loss=True"
 
 
 @pytest.mark.parametrize(

@@ -127,6 +127,8 @@ def _exceeds_in_write(
     if isinstance(write, ir.Update) and write.operator in SHRINKING_UPDATES:
         return False
     if isinstance(root, Network):
+        if root._is_unbounded:
+            return False
         if grows_with_late(root, theory.params.resolver.free):
             # `late_capacity.py` checks this capacity.
             return False

@@ -9,7 +9,7 @@ from types import FunctionType
 from quorate.analyses.suite.claim import Fingerprinted
 from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.data.proof_results import ProofBound
-from quorate.language.capacity_bounds import capacity_bounds
+from quorate.language.capacity_bounds import capacity_bounds, pruning_networks
 
 
 def property_fingerprints(source: ModelSource, names: Iterable[str]) -> dict[str, Fingerprinted]:
@@ -48,6 +48,7 @@ def bound_fingerprints(
     for name, span in capacity_bounds(source.model).items():
         if restricting is None or span.line in lines:
             capacity = vars(source.model._declared[name])["capacity"]
+            capacity = pruning_networks(source.model)[name].capacity if capacity is None else capacity
             bounds.append(source.fingerprint(f"the bound capacity={capacity} of {name}", ("capacity", name, capacity)))
     # Some bounds, such as those of timers, exist only in compiled form.
     return tuple(bounds) or (Fingerprinted.of_text("a bound"),)

@@ -130,7 +130,11 @@ class _ReferenceExecutor(SymbolicExecutor):
     def exec_guard(self, kind: str, holds: BoolTerm, site: int) -> None:
         if self.system.sites[site].kind == CHECKPOINT:
             self._snapshots.append(Snapshot(self.path_condition(), list(self.states[0])))
-        super().exec_guard(kind, holds, site)
+        if self.system.sites[site].is_capacity:
+            # Only the instance bounds a network that has no capacity.
+            self.fail_if(not_(holds), FULL_COLLECTION)
+        else:
+            super().exec_guard(kind, holds, site)
 
     def add_element_checked(self, kind: Any, items: Value, value: Value, site: int) -> Value:
         return super().add_element_checked(kind, items, value, FULL_COLLECTION)
