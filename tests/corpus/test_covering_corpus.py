@@ -218,3 +218,13 @@ def test_cover_decides_liveness_unless_a_fair_step_is_pruned(name, fixed, code):
     result = check_cover(find_model(f"{CORPUS}/full/{name}.py")(fixed=fixed), max_memory=MAX_MEMORY)
     assert result.exit_code == code
     assert ("prunes timeout" in " ".join(str(result).split())) == (code == Exit.INCONCLUSIVE)
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize(
+    ("name", "code"),
+    [("ack_before_flush", Exit.SAFETY), ("merge_misaligned", Exit.SAFETY), ("snapshot_pause", Exit.LIVENESS)],
+)
+def test_auto_finds_the_bug_beyond_a_full_queue(name, code):
+    assert check(find_model(f"{CORPUS}/full/{name}.py"), threads=1, max_memory=MAX_MEMORY).exit_code == code

@@ -53,6 +53,7 @@ class ProgressLine(StatusLine):
         self.interval = LIVE_INTERVAL if self.is_live else PLAIN_INTERVAL
         # A terminal shows progress immediately; a log gets its first line only if the check is slow.
         self.next_update = clock() + (0 if self.is_live else PLAIN_INTERVAL)
+        self.has_named_overflow = False
 
     def __call__(self, progress: Progress | Walks) -> None:
         """Show `progress`, unless the previous update was too recent."""
@@ -65,6 +66,9 @@ class ProgressLine(StatusLine):
             self.interval = min(2 * self.interval, MAX_PLAIN_INTERVAL)
         elif isinstance(progress, Progress) and progress.widest:
             text += f"; {progress.widest}"
+        if isinstance(progress, Progress) and progress.has_overflowed and not self.has_named_overflow:
+            self.has_named_overflow = True
+            text = ProofNotice(f"the network overflowed, so the search continues within its capacity; {text}")
         self.show(text)
 
 

@@ -94,6 +94,9 @@ def write_check_report(
             page.line(line, indent=2, hang=2)
     else:
         _write_no_violation(page, result, verbose=verbose)
+    if result.advice is not None:
+        page.blank()
+        write_size_advice(page, result.advice)
     if result.uncaught_errors:
         page.blank()
     for sentence in describe_uncaught_errors(result.uncaught_errors):
@@ -325,9 +328,6 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
         page.blank()
         page.line(trace_headline(run), hang=2)
         write_trace(page, run)
-    if result.advice is not None:
-        page.blank()
-        write_size_advice(page, result.advice)
 
 
 def write_size_advice(page: TextPage, advice: SizeAdvice) -> None:

@@ -20,6 +20,20 @@ class PruneWhenFull:
 
 
 @dataclass(frozen=True)
+class AcceptCapacity:
+    """The outcome of a search that has continued after an overflow, with `networks` that prune when full.
+
+    The properties in `holding` pass there, and `obstacle` says why the whole check does not. `has_options` is False if
+    `-p` cannot make the networks prune.
+    """
+
+    networks: tuple[str, ...]
+    has_options: bool
+    holding: tuple[str, ...]
+    obstacle: str | None
+
+
+@dataclass(frozen=True)
 class LimitLateMessages:
     """A value for the `late=` of a `network`."""
 
@@ -34,7 +48,7 @@ class LowerBounds:
     values: tuple[tuple[str, int], ...]
 
 
-type SizeEdit = PruneWhenFull | LimitLateMessages | LowerBounds
+type SizeEdit = PruneWhenFull | AcceptCapacity | LimitLateMessages | LowerBounds
 
 
 @dataclass(frozen=True)
@@ -83,14 +97,32 @@ def _flags(values: tuple[tuple[str, int], ...]) -> str:
     return " ".join(f"-p {name}={value}" for name, value in values)
 
 
+def _pruning_flags(networks: tuple[str, ...]) -> str:
+    return " ".join(f"-p {network}.when_full=prune" for network in networks)
+
+
+def _describe_continued_search(edit: AcceptCapacity) -> str:
+    lines = ["The search continued within the capacity, and found no other violation."]
+    if edit.holding:
+        lines.append(f"Passed within the capacity: {join_names(edit.holding)}.")
+    if edit.obstacle is not None:
+        lines.append(f"That search did not pass: {edit.obstacle}.")
+    if edit.has_options:
+        lines += ["To accept the capacity as a bound, add:", f"    {_pruning_flags(edit.networks)}"]
+    else:
+        lines.append(f"To make the capacity a bound, delete the capacity= of {join_names(edit.networks)}.")
+    return "\n".join(lines)
+
+
 def _describe_edit(edit: SizeEdit) -> str:
     match edit:
         case PruneWhenFull(networks):
-            flags = " ".join(f"-p {network}.when_full=prune" for network in networks)
             return (
                 "The invariants hold for any capacity, but only the exact search can rule out an overflow. "
-                f"To make the capacity a bound instead, add:\n    {flags}"
+                f"To make the capacity a bound instead, add:\n    {_pruning_flags(networks)}"
             )
+        case AcceptCapacity():
+            return _describe_continued_search(edit)
         case LimitLateMessages(network, late):
             return f"Limit the late messages, which misses any bug that needs more:\n    -p {network}.late={late}"
         case LowerBounds(values):

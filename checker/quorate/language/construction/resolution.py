@@ -20,7 +20,7 @@ from quorate.language.declarations import Declaration, Resolver
 from quorate.language.fair_loss import apply_loss_mode, fairness_under_loss
 from quorate.language.hints.declaration_hints import suggest_declaration
 from quorate.language.late_messages import resolve_late_bound
-from quorate.language.network_options import apply_network_options
+from quorate.language.network_options import apply_network_options, prune_overflows
 from quorate.language.objects.findings import ObjectFindings
 from quorate.language.properties.fairness import collect_fairness, with_listed_fairness
 from quorate.language.random_arguments import ProbabilityError
@@ -43,6 +43,8 @@ def resolve_declarations(model: Any, resolver: Resolver) -> None:
         if cls._keeps_history or not entry._is_history
     }
     apply_network_options(model)
+    if cls._prunes_overflows:
+        prune_overflows(model)
     meta.types = _resolve_types(model, resolver)
     meta.variables = _select_variables(model)
     apply_loss_mode(model)
