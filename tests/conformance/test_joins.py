@@ -1,7 +1,7 @@
 """Joins stand for every state of the exact search, and a pass claims only what they have proved."""
 
 import ast
-from contextlib import closing
+from contextlib import closing, suppress
 
 import pytest
 from random_links import NETWORKS, compare_with_exact_search, exact_search, random_model, run_joins
@@ -11,7 +11,7 @@ from quorate import check
 from quorate.analyses.check.auto import joins, policy
 from quorate.analyses.check.auto.work import CoverMeter, SearchMeter
 from quorate.codegen.native import translator
-from quorate.data.errors import Exit, InternalError
+from quorate.data.errors import Exit, InternalError, UsageError
 from quorate.data.verdict import HoldsWithinBounds, Inconclusive
 from quorate.language.loading.finder import find_model
 
@@ -44,9 +44,8 @@ def test_the_random_walks_notice_a_planted_fault(tmp_path, monkeypatch, function
 
     def walk_through(seed):
         model = random_model(tmp_path, seed, "queue")
-        with exact_search(model, tmp_path / "cache") as exact, closing(run_joins(exact)) as space:
-            if space.is_complete:
-                space.conclude(None)
+        with exact_search(model, tmp_path / "cache") as exact, closing(run_joins(exact)) as space, suppress(UsageError):
+            space.conclude(None)
 
     monkeypatch.setattr(translator, "find_function_def", with_fault)
     with pytest.raises(InternalError, match="no stored state covers"):
@@ -129,6 +128,18 @@ def test_a_pass_names_the_capacity_and_has_a_replayed_witness(check_ordered, str
     assert result.covering.confirmed > 0
 
 
+@pytest.mark.parametrize("first", ["pass", IN_CPYTHON])
+def test_joins_ignore_late(check_ordered, first):
+    result = check_ordered("auto", options=f"{PRUNES}, late=9", first=first)
+    assert (result.exit_code, result.properties["in_order"].method) == (Exit.HOLDS, "joins")
+
+
+def test_joins_prove_the_invariants_within_a_capacity_that_overflows(check_ordered):
+    result = check_ordered("auto", options="")
+    assert result.exit_code == Exit.MODEL_FAULT
+    assert result.properties["in_order"].method == "joins"
+
+
 @STRATEGIES
 def test_an_alarm_leaves_the_violation_to_another_engine(check_ordered, strategy):
     result = check_ordered(strategy, options=f"{PRUNES}, loss=True")
@@ -171,6 +182,50 @@ def test_the_invariants_hold_beside_an_undecided_property(check_ordered, more):
     assert (proved.method, proved.verdict.name) == ("joins", "holds within bounds")
     assert isinstance(undecided.verdict, Inconclusive)
     assert result.exit_code == Exit.INCONCLUSIVE
+
+
+BURST = """\
+from quorate import *
+
+
+class Burst(Model):
+    N = Node(2, symmetric=False)
+    Put = Message(src=N, dst=N)
+    net = Network(Put, order="fifo", loss={loss})
+    sent = Int(0, 1, init=0)
+    got = Int(0, 99, init=0)
+
+    @action
+    def put(self):
+        require(self.sent == 0 or self.got == 0)
+        {first}
+        if self.sent == 0:
+            self.net.send(self.Put(self.N[0], self.N[1]))
+        else:
+            for _ in range({count}):
+                self.net.send(self.Put(self.N[0], self.N[1]))
+        self.sent = 1
+
+    @receive(Put)
+    def on_put(self, m):
+        self.got = min(self.got + 1, 99)
+
+    @invariant
+    def few(self):
+        return self.got < 3
+"""
+
+
+@pytest.mark.parametrize("first", ["pass", "assert len(repr(self.got)) == 1"])
+@pytest.mark.parametrize(("loss", "count"), [(False, 2), (False, 3), (True, 3)])
+def test_joins_do_not_pass_a_send_that_the_capacity_always_prunes(tmp_path, first, loss, count):
+    """The other branch of the action sends the same message, and has room."""
+    path = tmp_path / "burst.py"
+    path.write_text(BURST.format(first=first, loss=loss, count=count))
+    with exact_search(find_model(str(path))()) as exact, closing(run_joins(exact)) as space:
+        assert space.is_complete
+        with pytest.raises(UsageError, match=r"burst\.py:19"):
+            space.conclude(None)
 
 
 def test_code_in_cpython_that_reads_the_network_stops_joins(check_ordered):

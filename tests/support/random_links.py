@@ -3,7 +3,7 @@
 import random
 from contextlib import closing
 
-from quorate.analyses.check.auto.joins import relaxed_subject
+from quorate.analyses.check.auto.joins import joinable_system
 from quorate.analyses.cover.joined_space import JoinRun
 from quorate.compiler.build import ModelBuild
 from quorate.language.loading.fault_budgets import load_with_faults
@@ -11,6 +11,7 @@ from quorate.language.loading.property_selection import select_properties
 from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits
 from quorate.search.options import SearchOptions
+from quorate.search.pruned_sends import find_always_pruned_send
 
 NETWORKS = {
     "bag": 'duplicates=False, capacity=4, when_full="prune"',
@@ -205,7 +206,7 @@ def indented(code):
 
 def run_joins(exact):
     """Return the search by joins for the model of an exact search, once it is complete or has an alarm."""
-    space = JoinRun(exact, *relaxed_subject(exact), exact.options).search
+    space = JoinRun(exact, joinable_system(exact), exact.options).search
     while not space.advance():
         pass
     return space
@@ -217,7 +218,7 @@ def exact_search(model, cache_dir=None):
 
 
 def compare_with_exact_search(model):
-    """Assert that joins miss no violation and no state. Return "proved", "false alarm" or "alarm"."""
+    """Assert that joins miss no violation and no state. Return how they have ended."""
     with exact_search(model) as exact, closing(run_joins(exact)) as joins:
         stopped = exact.run()
         if not joins.is_complete:
@@ -226,6 +227,8 @@ def compare_with_exact_search(model):
         store = exact.search.store
         for state in map(store.state, range(store.count)):
             assert joins.cover.covers(state), exact.kernel.codec.decode(state, model._meta.variables)
+        if find_always_pruned_send(model, joins.send_coverage()):
+            return "pruned send"
         joins.conclude(None)
         for claimed, actual in zip(counts_of(joins), counts_of(exact.search), strict=False):
             assert claimed or not actual

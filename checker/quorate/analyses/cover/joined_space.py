@@ -1,12 +1,13 @@
 """Joins as an engine of `check`: their counts and bounds in terms of the declared model, and their second opinion.
 
-Joins run on a *relaxed* model, whose networks prune no step and whose guards do not read them. The kernel, the initial
-states and the result are those of the declared model.
+If guards read a network, joins run on a *relaxed* model that lacks them. The kernel, the initial states and the result
+are always those of the declared model.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Mapping
 from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any
@@ -17,23 +18,24 @@ from quorate.analyses.cover.traces import record_counts
 from quorate.analyses.simulate.shrink import WalkFailure
 from quorate.analyses.simulate.walks import Walker, WalkResults
 from quorate.compiler import ir
-from quorate.compiler.build import ModelBuild
 from quorate.compiler.check_declarations import declaration_span
-from quorate.compiler.fallback import Fallback
 from quorate.compiler.ir_walk import read_set, walk_ir
+from quorate.compiler.stubs import has_stubs
 from quorate.data.covering import Covering
 from quorate.data.errors import UsageError
+from quorate.data.reasons.inconclusive import describe_reason
 from quorate.data.verdict import Inconclusive
+from quorate.language.loading.property_selection import non_temporal_properties
 from quorate.language.model import Model
-from quorate.language.properties.base import Property
+from quorate.language.transform.duplicating_networks import is_duplicate_delivery
 from quorate.search.cover.accesses import CellAccess
-from quorate.search.cover.joins.plan import JoinPlan
+from quorate.search.cover.joins.plan import JoinPlan, without_network_bounds
 from quorate.search.cover.joins.search import JoinSearch, LearningJoinSearch
 from quorate.search.cover.learning_search import FootprintGrewError
 from quorate.search.engine import SearchEngine
 from quorate.search.exploration import SearchRun
 from quorate.search.options import SearchOptions
-from quorate.search.python_parts.runs import Runs
+from quorate.search.pruned_sends import find_always_pruned_send
 from quorate.search.results import Violation
 from quorate.search.symmetry.reduction import NotSymmetric, SymmetryFinder
 
@@ -42,50 +44,45 @@ KEYS_PER_STRIDE = 50_000
 """For each this many keys, the second opinion skips one more state of its walks between two that it tests."""
 
 
-def plan_joins(declared: Model, system: ir.System, footprints: dict[int, list[CellAccess]]) -> JoinPlan:
-    return JoinPlan(system, declared._meta.variables, partial(declaration_span, declared), footprints)
+def unbounded_system(model: Model, system: ir.System) -> ir.System:
+    return without_network_bounds(system, {a.name for a in system.actions if is_duplicate_delivery(model, a.name)})
+
+
+def plan_joins(model: Model, system: ir.System, footprints: Mapping[int, list[CellAccess]]) -> JoinPlan:
+    """Return the plan for the invariants of a system. Raises UsageError if joins do not apply."""
+    invariants = tuple(prop for prop in system.properties if prop.is_any_invariant)
+    system = replace(unbounded_system(model, system), properties=invariants)
+    return JoinPlan(system, model._meta.variables, partial(declaration_span, model), footprints)
 
 
 class JoinRun(CoverRun):
-    """The run of joins for the check that a `leader` has begun. `properties` belong to the `relaxed` model."""
+    """The run of joins for the check that a `leader` has begun. `system` is its own, or that of the relaxed model."""
 
-    def __init__(
-        self, leader: SearchRun[Any], relaxed: ModelBuild, properties: tuple[Property, ...], options: SearchOptions
-    ) -> None:
-        self._relaxed = relaxed
-        self._properties = properties
+    def __init__(self, leader: SearchRun[Any], system: ir.System, options: SearchOptions) -> None:
+        self._system = system
         super().__init__(leader.build, leader.selected, options, beside=leader.kernel)
 
     def _new_space(self, max_work: float) -> JoinedSpace:
-        fallback = self._relaxed.fallback(self._properties)
-        system = self._relaxed.system(self._properties) if fallback is None else fallback.system
-        finder = None
-        if self.options.symmetry is not None:
-            finder = SymmetryFinder(system, self.cache_dir, self._reason_against_symmetry(), keeps_order=False)
-        safety = tuple(prop for prop in self.selected if not prop.is_temporal)
-        surroundings = self.model, safety, self.kernel, self.initial, self.options, finder, max_work
-        return JoinedSpace(self._relaxed.model, system, fallback, *surroundings)
+        system = unbounded_system(self.model, self._system)
+        finder = SymmetryFinder(system, self.cache_dir, self._reason_against_symmetry(), keeps_order=False)
+        safety = non_temporal_properties(self.selected)
+        return JoinedSpace(self.model, safety, self.kernel, self.initial, self.options, finder, max_work)
 
 
 class JoinedSpace(CoveredSpace):
     """A search by joins. It ends incomplete at an alarm, and its result holds only for the `proved` properties."""
 
     cover: Any
-
-    def __init__(self, relaxed: Model, system: ir.System, fallback: Fallback | None, *surroundings: Any) -> None:
-        self._system = system
-        self._walks = 0
-        self._runs = None if fallback is None else Runs(relaxed, fallback)
-        super().__init__(*surroundings)
+    symmetry_finder: SymmetryFinder
+    _walks = 0
 
     def _new_search(self) -> Any:
         surroundings = self.kernel.cache_dir, self.poll, self._check_growth
-        if self._runs is not None:
+        if has_stubs(self.symmetry_finder.system):
             make_plan = partial(plan_joins, self.model)
-            return LearningJoinSearch(self._runs, make_plan, self.initial, self._find_nodes, *surroundings)
+            return LearningJoinSearch(self.kernel.runs, make_plan, self.initial, self._find_nodes, *surroundings)
         nodes = self._find_nodes(None)
-        system = self._system if self.symmetry_finder is None else self.symmetry_finder.system
-        return JoinSearch(plan_joins(self.model, system, {}), self.initial, nodes, *surroundings)
+        return JoinSearch(plan_joins(self.model, self.symmetry_finder.system, {}), self.initial, nodes, *surroundings)
 
     @property
     def proved(self) -> set[str]:
@@ -101,6 +98,9 @@ class JoinedSpace(CoveredSpace):
         self.phase = "concluded"
         if not self.is_complete:
             raise UsageError("they cannot rule out a violation")
+        # The send may be one that no run reaches, so only another search can call the check inconclusive.
+        if (unexplored := find_always_pruned_send(self.model, self.send_coverage())) is not None:
+            raise UsageError(describe_reason(unexplored))
         self.stats.depth = self.cover.engine.depth
         record_counts(self, self._fired(), self._pruned(), self._dropped())
         try:

@@ -48,6 +48,7 @@ class StepShapes(NamedTuple):
     actors: tuple[tuple[ir.Expr | None, int], ...]
     swaps: tuple[tuple[NodeType, int], ...]
     groups: tuple[GroupNumbering, ...]
+    reports_sends: bool = False
 
 
 def emit_model_code(module: Module, system: ir.System, shapes: StepShapes) -> None:
@@ -203,6 +204,8 @@ class _LocalStepEmitter:
         for word in each_word(b, ctx.layout.words):
             self.put(b.add(as_value(word), i64(abi.SUCCESSOR)), b.load_at(self.new, word))
         ctx.coverage.end_step(is_pruned=False)
+        for reached in ctx.coverage.reached_sends.values() if self.shapes.reports_sends else ():
+            self.add_change(b.or_(reached.get(), i64(abi.COVERAGE)))
         self.end_step(abi.TAKEN, ir.NO_SITE)
 
     def fairness_group(self) -> Value:
@@ -218,6 +221,10 @@ class _LocalStepEmitter:
     def put(self, offset: Value, value: Value) -> None:
         # Whatever does not fit goes to the spare word at the end.
         self.b.store_at(self.output, self.b.signed_min(self.b.add(self.record.get(), offset), self.room), value)
+
+    def add_change(self, word: Value) -> None:
+        self.put(self.b.add(self.changes.get(), i64(self.first_change)), word)
+        self.changes.add(i64(1))
 
     def end_step(self, outcome: int, site: int) -> None:
         b = self.b
@@ -248,8 +255,7 @@ class _LocalStepEmitter:
                 assert isinstance(tag, int)
                 with b.if_(access.has_tag(b, union, tag, message)):
                     code = _message_code(b, access.extract_message(b, union, tag, message), channel | flag)
-                    self.put(b.add(self.changes.get(), i64(self.first_change)), code)
-                    self.changes.add(i64(1))
+                    self.add_change(code)
                     b.branch(done)
             rest = self.ctx.variable_ref(variable, 0)
             if is_message_set(rest.type) and flag:

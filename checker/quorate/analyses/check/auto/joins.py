@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
@@ -12,7 +13,6 @@ from quorate.analyses.check.auto.related_models import (
     consuming_networks,
     needs_complete_search,
     overflow_advice,
-    without_bounds,
 )
 from quorate.analyses.check.auto.relaxation import relaxed_build
 from quorate.analyses.check.auto.side_engine import SideEngine
@@ -20,13 +20,12 @@ from quorate.analyses.check.auto.work import SECOND, work_of_steps
 from quorate.analyses.cover.joined_space import JoinedSpace, JoinRun, plan_joins
 from quorate.analyses.cover.refusals import validate_cover_code
 from quorate.analyses.cover.space import CoverRun
-from quorate.compiler.build import ModelBuild
+from quorate.compiler import ir
 from quorate.data.errors import QuorateError, UsageError, join_names
 from quorate.data.reasons.size_advice import SizeAdvice
 from quorate.data.results import CheckResult, PropertyResults
 from quorate.data.verdict import Holds, HoldsWithinBounds
 from quorate.language.loading.property_selection import non_temporal_properties
-from quorate.language.properties.base import Property
 from quorate.search.cover.joins.plan import without_network_readers
 from quorate.search.exploration import SearchRun
 from quorate.search.options import SearchOptions
@@ -44,23 +43,23 @@ def may_join(leader: SearchRun[Any]) -> bool:
     return has_subject and bool(consuming_networks(leader.model)) and leader.compiled == leader.selected
 
 
-def relaxed_subject(leader: SearchRun[Any]) -> tuple[ModelBuild, tuple[Property, ...]]:
-    """Return the model that joins search, and its properties. Raises QuorateError if there is none."""
-    networks = tuple(consuming_networks(leader.model))
+def joinable_system(leader: SearchRun[Any]) -> ir.System:
+    """Return the system of a check, without any guards that read a bag or a queue. Raises UsageError."""
     system = leader.kernel.system
     validate_cover_code(leader.model, system)
-    indices = {index for index, (name, _) in enumerate(system.variables) if name in networks}
-    invariants = (prop for prop in system.properties if prop.is_any_invariant)
-    names = tuple(prop.name for prop in without_network_readers(invariants, indices, {}))
-    build = without_bounds(leader.build, networks, as_default=False)
-    if build.fallback(properties_of(build, names)) is None:
-        try:
-            plan_joins(leader.model, build.system(properties_of(build, names)), {})
-        except UsageError:
-            if (relaxed := relaxed_build(leader.build, networks, names, keeps_clear=True)) is None:
-                raise
-            build = without_bounds(relaxed, networks, as_default=False)
-    return build, properties_of(build, names)
+    if leader.is_interpreted:
+        return system
+    try:
+        plan_joins(leader.model, system, {})
+    except UsageError:
+        networks = tuple(consuming_networks(leader.model))
+        indices = {index for index, (name, _) in enumerate(system.variables) if name in networks}
+        names = [prop.name for prop in without_network_readers(system.properties, indices, {})]
+        with suppress(QuorateError):
+            if (relaxed := relaxed_build(leader.build, networks, names, keeps_clear=True)) is not None:
+                return relaxed.system(properties_of(relaxed, names))
+        raise
+    return system
 
 
 class JoinsEngine(CoveringEngine):
@@ -74,7 +73,7 @@ class JoinsEngine(CoveringEngine):
         return any(rival.work < EARLY_WORK for rival in rivals)
 
     def _new_run(self, options: SearchOptions) -> CoverRun:
-        return JoinRun(self.exact, *relaxed_subject(self.exact), options)
+        return JoinRun(self.exact, joinable_system(self.exact), options)
 
     def _advance(self) -> CoverRun | None:
         if self._proof is not None:

@@ -13,6 +13,8 @@ MAX_CHANNELS = (1 << CHANNEL_BITS) - 1
 MAX_MESSAGE_BITS = 62 - CHANNEL_BITS
 DISCARD = 1 << 62
 """The flag of a message that a step discards instead of sending."""
+COVERAGE = 1 << 63
+"""The flag of a coverage word, with the sends that a step has reached. On request, these end the record of a step."""
 
 # The words of a step's record. The successor is followed by the codes of the sent and discarded messages, in order.
 LENGTH, OUTCOME, ACTION, GROUP, SITE, SUCCESSOR = range(6)

@@ -13,6 +13,7 @@ from quorate.search.cover.engine.model_code import CHANNEL_BITS, MAX_CHANNELS
 from quorate.search.cover.joins.plan import JoinPlan
 from quorate.search.cover.layout import CoverLayout
 from quorate.search.cover.plan import type_of
+from quorate.search.cover.steps_codegen import StepShapes
 
 
 class JoinLayout(CoverLayout):
@@ -34,6 +35,10 @@ class JoinLayout(CoverLayout):
         self.links = [(index, link) for index, network in queues.items() for link in network.links_between()]
         self._queue_shapes = {index: _queue_shape(network.contents) for index, network in queues.items()}
         self._queued_code = functools.cache(self._decode_queued)
+
+    @property
+    def shapes(self) -> StepShapes:
+        return super().shapes._replace(reports_sends=True)
 
     def link_of(self, code: int) -> int:
         """Return the number of the link that a message travels on, or that a step clears."""

@@ -223,7 +223,7 @@ class JoinEngine:
         self.generated += 1
         effect.is_tried = True
         is_new = target.network.room == 0
-        if not target.is_pruned and not self.successors.offer(effect, target, permutation):
+        if effect.never_fits or not (target.is_pruned or self.successors.offer(effect, target, permutation)):
             return False
         effect.is_taken = True
         self.has_alarm = self.has_alarm or target.fails

@@ -6,16 +6,16 @@ clears. The engine applies these to its joined networks.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Set
+from collections.abc import Callable, Container, Iterable, Mapping, Set
 from dataclasses import replace
 from typing import Any
 
 from quorate.compiler import ir
-from quorate.compiler.ir_walk import child_nodes, map_children, read_set
+from quorate.compiler.ir_walk import child_nodes, locals_read, map_children, read_set, walk_ir
 from quorate.compiler.losses import reads_networks, with_idle_losses
 from quorate.compiler.stubs import InterpretedAction, InterpretedCondition
 from quorate.data.errors import Span, UsageError
-from quorate.language.types import MapType, NetworkType, Type, UnionType, loss_actions
+from quorate.language.types import BoolType, MapType, NetworkType, Type, UnionType, loss_actions
 from quorate.language.types.networks import SparseSetType
 from quorate.search.cover.accesses import CellAccess
 from quorate.search.cover.plan import CoverPlan, is_at_actor, type_of
@@ -36,12 +36,34 @@ def without_network_readers(
     return tuple(prop for prop in properties if networks.isdisjoint(variables_read(prop)))
 
 
+def without_network_bounds(system: ir.System, duplicating: Container[str]) -> ir.System:
+    """Return a system without the `duplicating` actions, in which neither a capacity nor `late=` prunes a step."""
+
+    def relax(node: Any, late_locals: set[int]) -> Any:
+        match node:
+            # The guards of a stub only list its sites.
+            case ir.Guard(_, condition, site) if system.sites[site].is_capacity and read_set(condition):
+                return replace(node, condition=ir.Const(BoolType(), True))
+            case ir.Assign(slot) if slot in late_locals:
+                return replace(node, value=ir.Const(BoolType(), True))
+            case InterpretedAction(is_transient=test) if test is not None:
+                node = replace(node, is_transient=ir.Const(BoolType(), False))
+        return map_children(node, lambda child: relax(child, late_locals)) if child_nodes(node) else node
+
+    def late_locals_of(action: ir.ActionIR) -> set[int]:
+        guards = (node for node in walk_ir(action) if isinstance(node, ir.Guard))
+        return locals_read(tuple(guard for guard in guards if system.sites[guard.site].is_late))
+
+    actions = (action for action in system.actions if action.name not in duplicating)
+    return replace(system, actions=tuple(relax(action, late_locals_of(action)) for action in actions))
+
+
 class JoinPlan(CoverPlan):
-    """The plan for a system whose networks prune no step. It omits the properties that read a bag or a queue, and
+    """The plan for a system `without_network_bounds`. It omits the properties that read a bag or a queue, and
     raises UsageError if other code does.
 
-    `declared` may have networks that prune or duplicate. `networks` has the bags and FIFO networks among them, by
-    index. `cleared` maps each variable that is added to the system to the network whose links are sent on it.
+    `networks` has the declared bags and FIFO networks by index. `cleared` maps each variable that is added to the
+    system to the network whose links are sent on it.
     """
 
     def __init__(

@@ -6,23 +6,49 @@ from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Small, Words, reinterpret, words_from, words_of
 from quorate.codegen.native.tables import LOW_HALF, WordTable
-from quorate.search.cover.engine.model_code import ACTION, DISCARD, FAILED, LENGTH, OUTCOME, PRUNED, SITE, SUCCESSOR
+from quorate.search.cover.engine.model_code import (
+    ACTION,
+    COVERAGE,
+    DISCARD,
+    FAILED,
+    LENGTH,
+    OUTCOME,
+    PRUNED,
+    SITE,
+    SUCCESSOR,
+)
 from quorate.search.cover.engine.parts import StateParts
-from quorate.search.cover.joins.mail import CLEAR, Mail, MailIndex, MailSet
+from quorate.search.cover.joins.mail import CLEAR, QUEUE, Mail, MailIndex, MailSet, mail_at
 from quorate.search.cover.joins.view_graph import ViewGraph, ViewNode
 
 
 @dataclass
 class StepEffect:
     """The messages that an action sends or discards in some step, in order. Each of the `changes` may have the flag
-    DISCARD. `is_tried` and `is_taken` record whether such a step was possible, and had room in the queues."""
+    DISCARD. The coverage words of its sends follow these `count` words.
+
+    `is_tried` and `is_taken` record whether such a step was possible, and had room in the queues."""
 
     action: Small
     changes: Words
     count: Small
     clears: bool
+    never_fits: bool = False
     is_tried: bool = False
     is_taken: bool = False
+
+    def exceeds_a_queue(self) -> bool:
+        """Return True if the step sends more on one link than even an empty queue holds."""
+        for last in range(self.count):
+            mail = mail_at(self.changes, last)
+            length = 0
+            for index in range(last + 1):
+                other = mail_at(self.changes, index)
+                if other.link == mail.link:
+                    length = (length + 1) * (other.rule.form == QUEUE)
+            if length > mail.rule.capacity:
+                return True
+        return False
 
 
 @dataclass
@@ -102,17 +128,22 @@ class Prober:
         description.clear()
         description.append(record[ACTION])
         clears = False
-        if record[OUTCOME] != FAILED:
-            for position in range(SUCCESSOR + self.parts.code.words, record[LENGTH]):
-                flag = record[position] & DISCARD
-                mail = self.index.of(record[position] ^ flag)
-                reference: int = reinterpret(mail)
-                description.append(reference | flag)
-                clears = clears or mail.rule.form == CLEAR
-                if not flag:
-                    self.replies.append(reference)
+        count = 0
+        for position in range(SUCCESSOR + self.parts.code.words, record[LENGTH]):
+            if record[position] & COVERAGE:
+                description.append(record[position] ^ COVERAGE)
+                continue
+            flag = record[position] & DISCARD
+            mail = self.index.of(record[position] ^ flag)
+            reference: int = reinterpret(mail)
+            description.append(reference | flag)
+            count += 1
+            clears = clears or mail.rule.form == CLEAR
+            if not flag:
+                self.replies.append(reference)
         item = self.effect_table.item(words_of(description), len(description))
         if item.value is None:
-            item.value = StepEffect(record[ACTION], words_from(item.key(), 1), len(description) - 1, clears)
+            item.value = StepEffect(record[ACTION], words_from(item.key(), 1), count, clears)
+            item.value.never_fits = item.value.exceeds_a_queue()
             self.effects.append(item.value)
         return item.value

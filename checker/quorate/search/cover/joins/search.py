@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from quorate.codegen.native.primitives import Words
@@ -27,6 +27,7 @@ from quorate.search.cover.joins.successors import NetworkSuccessors
 from quorate.search.cover.joins.view_graph import ViewGraph
 from quorate.search.cover.learning_search import LearningSearch
 from quorate.search.cover.local_search import LocalSearch, generators
+from quorate.search.pruned_sends import SendCoverage, decode_sends
 
 MAX_GROUP_ORDER = 144
 """Each successor is compared with all its images, so the search uses only a subgroup of a larger symmetry group."""
@@ -50,6 +51,15 @@ class JoinSearch(LocalSearch[JoinEngine]):
 
     def covers(self, state: Sequence[int]) -> bool:
         return self._membership.covers(*self._arguments(state))
+
+    def send_coverage(self) -> Iterator[SendCoverage]:
+        words = [0] * len(self._send_words)
+        for effect in self.engine.prober.effects[:]:
+            plan = self._send_plans[effect.action]
+            for word in range(plan.words if effect.is_tried else 0):
+                # The second bit of a send says that its step was pruned.
+                words[plan.first_word + word] |= effect.changes[effect.count + word] << (not effect.is_taken)
+        return decode_sends(self.layout.system, self._send_plans, words)
 
 
 class LearningJoinSearch(LearningSearch[JoinEngine], JoinSearch):
