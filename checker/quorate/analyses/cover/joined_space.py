@@ -111,7 +111,7 @@ class JoinedSpace(CoveredSpace):
     def _confirm_walks(self) -> None:
         auditor = CoverAuditor(self.model, self, self.cover, self.check_time_and_memory)
         self.confirmed, results = auditor.walk(1 + self.state_count // KEYS_PER_STRIDE)
-        number = results.failure and results.failure.violation.property
+        number = None if results.failure is None else results.failure.violation.property
         if number is not None and self.safety[number].name in self.proved:
             disagree("it missed a violation")
 

@@ -22,7 +22,7 @@ from quorate.search.cover.engine.round_conditions import RoundConditions
 from quorate.search.cover.engine.rounds import ActorRank, RoundOrder
 from quorate.search.cover.engine.symmetry import NodePermutation, SymmetryGroup
 from quorate.search.cover.engine.unsorted_steps import UnsortedSteps
-from quorate.search.cover.layout import CoverLayout
+from quorate.search.cover.layout import ActorName, CoverLayout
 from quorate.search.cover.plan import is_at_actor
 from quorate.search.cover.round_plan import RoundPlan
 
@@ -178,7 +178,7 @@ class EngineBuilder:
         for kind in dict.fromkeys(kind for kind, _ in self.layout.swaps):
             points += [(kind, rank) for rank in range(kind.n)]
         # The nodes of a type are adjacent points.
-        shifts = [{(kind, first): 1, (kind, first + 1): -1} for kind, first in self.layout.swaps]
+        shifts: list[dict[ActorName, int]] = [{(kind, n): 1, (kind, n + 1): -1} for kind, n in self.layout.swaps]
         permutations = [NodePermutation(0, 0, Words(), Words(range(len(points))))]
         numbers = {tuple(permutations[0].actors): 0}
         for number, permutation in enumerate(permutations):  # the list grows

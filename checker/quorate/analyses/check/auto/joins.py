@@ -84,9 +84,15 @@ class JoinsEngine(CoveringEngine):
             self.close()
             return None
         winner = super()._advance()
-        is_promising = self._proof is None and self.work > WORK_BEFORE_BOOST
-        self.is_reducing = is_promising and not needs_complete_search(self.exact)
+        self.is_reducing = self.is_running and self._is_promising()
         return winner
+
+    def _is_promising(self) -> bool:
+        """Return True if joins may end the check, and are as deep as the leading search with less work."""
+        assert self.run is not None
+        is_deep = self.run.search.cover.engine.depth >= self.exact.search.stats.depth
+        is_due = self._proof is None and self.work > WORK_BEFORE_BOOST
+        return is_deep and is_due and not needs_complete_search(self.exact)
 
     def _use(self, run: CoverRun, space: Any) -> CoverRun | None:
         self._proof = space

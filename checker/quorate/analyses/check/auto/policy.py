@@ -30,7 +30,7 @@ HEAD_START = 1 * SECOND
 SHARES = {
     "covering": 0.6,
     "covering on the default network": 0.5,
-    "joins": 0.5,
+    "joins": 0.7,
     "a search of a smaller size": 0.3,
     "random walks": 0.12,
     "the partial graph": 0.08,

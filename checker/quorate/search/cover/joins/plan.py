@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterable, Mapping, Set
 from dataclasses import replace
-from typing import Any
+from typing import Any, cast
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, locals_read, map_children, read_set, walk_ir
@@ -89,7 +89,7 @@ class JoinPlan(CoverPlan):
             raise UsageError("the model reads a bag or a queue, other than in a compiled guard")
         rewritten = replace(system, variables=tuple(rewriter.variables), actions=rewriter.rewrite(system.actions))
         as_sets = {
-            name: NetworkType(kind.parts[0].options, "set", kind, loss=False)
+            name: NetworkType(cast("UnionType", kind.parts[0]).options, "set", kind, loss=False)
             for index, (name, kind) in enumerate(rewriter.variables)
             if index in self.networks or index in rewriter.cleared
         }

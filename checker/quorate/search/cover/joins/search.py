@@ -104,8 +104,8 @@ class _JoinBuilder(EngineBuilder):
         network = self.layout.plan.networks.get(cell.variable)
         if network is None or network.form == "bag":
             return ChannelRule(SET if network is None else BAG)
-        capacity = network.contents.parts[1].max_elements
-        return ChannelRule(QUEUE, not network.loss, isinstance(network, DuplicatingNetworkType), capacity)
+        queue: Any = network.contents.parts[1]
+        return ChannelRule(QUEUE, not network.loss, isinstance(network, DuplicatingNetworkType), queue.max_elements)
 
     def _small_cells(self, actor: CoverActor) -> list[BitField]:
         """Return the narrowest cells of an actor's view, as long as one word has a bit for each of their values."""

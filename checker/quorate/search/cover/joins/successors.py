@@ -197,6 +197,7 @@ class NetworkSuccessors:
         return mail.source_place
 
     def _keeps(self, key: JoinKey, mail: Mail) -> bool:
+        # A message that the target already has needs no test.
         return self.join.has(mail) or self.dead.keeps(key, mail)
 
 
