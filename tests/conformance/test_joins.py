@@ -12,6 +12,7 @@ from quorate.analyses.check.auto import joins, policy
 from quorate.analyses.check.auto.work import CoverMeter, SearchMeter
 from quorate.codegen.native import translator
 from quorate.data.errors import Exit, InternalError, UsageError
+from quorate.data.reasons.inconclusive import SendAlwaysPruned
 from quorate.data.verdict import HoldsWithinBounds, Inconclusive
 from quorate.language.loading.finder import find_model
 
@@ -226,6 +227,44 @@ def test_joins_do_not_pass_a_send_that_the_capacity_always_prunes(tmp_path, firs
         assert space.is_complete
         with pytest.raises(UsageError, match=r"burst\.py:19"):
             space.conclude(None)
+
+
+RADIO = """
+    Lease = Message(k=Bool())
+    radio = Network(Lease, {})
+
+    @action(k=Bool())
+    def announce(self, k):
+        require(min(self.sent.values()) == self.top)
+        self.announced = True
+        self.radio.send(self.Lease(k))
+
+    announced = Bool(init=False)
+"""
+LEASE_IS_OUT = READS.format("not self.announced or len(self.radio) > 0")
+
+
+@pytest.mark.never_sampled
+@pytest.mark.parametrize(
+    ("more", "code"),
+    [(RADIO.format("capacity=1"), Exit.MODEL_FAULT), (RADIO.format("loss=True") + LEASE_IS_OUT, Exit.SAFETY)],
+    ids=["overflow", "loss"],
+)
+def test_joins_see_the_failures_of_a_default_network_beside_the_queues(check_ordered, more, code):
+    assert check_ordered("auto", more=more).exit_code == code
+
+
+@pytest.mark.never_sampled
+def test_a_send_that_only_an_omitted_guard_gives_room_does_not_pass(tmp_path, monkeypatch, check_ordered):
+    monkeypatch.setattr(joins, "MAX_WALKING_WORK", 10**8)
+    path = tmp_path / "guarded.py"
+    # Only a queue with a message passes the guard, and then has no room for two more.
+    guard = "require(self.sent == 0 or len(self.net) > 0)"
+    source = BURST.format(first=guard, loss=False, count=2).replace("self.got == 0", "self.got < 2")
+    path.write_text(source.replace("self.got < 3", "self.got < 50"))
+    result = check(find_model(str(path)), strategy="auto", threads=1)
+    assert isinstance(result.verdict.why, SendAlwaysPruned)
+    assert isinstance(result.properties["few"].verdict, Inconclusive)
 
 
 def test_code_in_cpython_that_reads_the_network_stops_joins(check_ordered):

@@ -33,7 +33,7 @@ class Links(Model):
     Tell = Message(src=Peer, dst=Peer, value=Int(0, 2))
     Beacon = Message(dst=Peer)
     net = Network(Ask, Tell, {network})
-    radio = Network(Beacon)
+    radio = Network(Beacon{radio})
     phase = Map(Peer, Int(0, 2), init=0, durable={is_durable})
     memo = Map(Peer, Int(0, 1), init=0, durable=False)
     budget = Int(0, 3, init={budget})
@@ -105,6 +105,7 @@ INVARIANTS = (
     "sum(self.phase.values()) >= 0",
     "sum(self.phase.values()) < 4",
     "max(self.phase.values()) - min(self.phase.values()) < 2",
+    "self.budget == 0 or len(self.radio) >= min(self.memo.values())",
     "self.budget == 0 or max(self.phase.values()) < 2",
 )
 MORE = (
@@ -183,6 +184,7 @@ def random_protocol(seed, network, variant="compiled"):
     return SOURCE.format(
         peers=peers,
         network=NETWORKS[network].format(capacity=rng.randint(2, 6 - peers)),
+        radio=rng.choice(["", "", ", capacity=1", ", loss=True"]),
         is_durable=rng.random() < 0.7,
         budget=rng.randint(1, 5 - peers),
         guard=rng.choice(["True", "True", "len(self.net) < 2"]) if variant == "compiled" else "True",

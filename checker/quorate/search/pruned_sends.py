@@ -6,7 +6,7 @@ separately, because one helper often makes all the sends of a model.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -14,7 +14,7 @@ from quorate.codegen.coverage import CoveragePlan, decode_coverage
 from quorate.compiler import ir
 from quorate.data.errors import Span
 from quorate.data.reasons.inconclusive import SendAlwaysPruned
-from quorate.language.capacity_bounds import larger_capacities
+from quorate.language.capacity_bounds import capacity_bounds, larger_capacities
 from quorate.language.model import Model
 from quorate.language.transform.generated_steps import step_label
 
@@ -36,6 +36,14 @@ def decode_sends(system: ir.System, plans: Sequence[CoveragePlan], words: list[i
                 yield SendCoverage(action.name, system.sites[site].span, is_taken, is_pruned)
 
 
+def find_pruned_start(model: Model, initial_cuts: Container[Span]) -> SendAlwaysPruned | None:
+    """Return the bound of an unbounded network if it has pruned an initial state, which the author has not excluded."""
+    for name, span in capacity_bounds(model).items():
+        if span in initial_cuts and getattr(model._declared[name], "_is_unbounded", False):
+            return SendAlwaysPruned(None, _location(span), larger_capacities(model))
+    return None
+
+
 def find_always_pruned_send(model: Model, coverage: Iterable[SendCoverage]) -> SendAlwaysPruned | None:
     """Return the first send that a complete search has reached only in pruned steps. A send may have many entries."""
     sends = list(coverage)
@@ -44,5 +52,8 @@ def find_always_pruned_send(model: Model, coverage: Iterable[SendCoverage]) -> S
     if not missed:
         return None
     first = min(missed, key=lambda send: (send.span.path, send.span.line, send.action))
-    location = f"{Path(first.span.path).name}:{first.span.line}"
-    return SendAlwaysPruned(step_label(model, first.action), location, larger_capacities(model))
+    return SendAlwaysPruned(step_label(model, first.action), _location(first.span), larger_capacities(model))
+
+
+def _location(span: Span) -> str:
+    return f"{Path(span.path).name}:{span.line}"

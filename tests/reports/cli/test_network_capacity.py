@@ -2,13 +2,15 @@
 
 import io
 import json
+from functools import partial
 from itertools import count
 
 import pytest
 
-from quorate import Bool, Message, Network, check
+from quorate import Bool, Message, Network, check, prove
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import DeclarationError, Exit
+from quorate.data.reasons.inconclusive import SendAlwaysPruned
 from quorate.data.results import Progress
 from quorate.language.loading.finder import find_model
 from quorate.language.networks import DEFAULT_QUEUE_CAPACITY
@@ -222,3 +224,26 @@ def test_the_first_progress_line_after_the_overflow_names_it(write, monkeypatch)
     first = [report.has_overflowed for report in reports].index(True)
     named = [number for number, text in enumerate(stream.getvalue().splitlines()) if "overflowed" in text]
     assert named == [first]
+
+
+BURSTS = {
+    "action": "@action(a=Server, b=Server)",
+    "initial state": "@init(a=Server, b=Server)",
+}
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("decorator", BURSTS.values(), ids=BURSTS)
+@pytest.mark.parametrize("analyze", [check, partial(prove, generalize=False)], ids=["check", "prove"])
+def test_a_burst_that_never_fits_the_bound_does_not_pass(write, decorator, analyze):
+    more = f"""
+    {decorator}
+    def burst(self, a, b):
+        if a != b:
+            for _ in range({DEFAULT_QUEUE_CAPACITY + 1}):
+                self.tcp.send(self.Beat(src=a, dst=b))
+            self.heard = 4"""
+    model = find_model(write(FIFO, more))
+    assert isinstance(analyze(model(limit=4)).verdict.why, SendAlwaysPruned)
+    assert check(model(limit=4, **{"tcp.capacity": DEFAULT_QUEUE_CAPACITY + 1})).exit_code == Exit.SAFETY

@@ -13,6 +13,7 @@ from dataclasses import replace
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.reasons.size_advice import AcceptCapacity, SizeAdvice
+from quorate.data.reasons.vacuous import NeverReached
 from quorate.data.results import CheckResult, Progress
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
 from quorate.host.interrupt import AbortableStep
@@ -41,7 +42,7 @@ def continue_after_overflow(
     start = time.perf_counter()
     within = None
     with AbortableStep(options.interrupted):
-        # No proof can change the exit code.
+        # Even with a proof of every invariant, the overflow would remain the verdict.
         within = check(pruning, replace(options, z3_time=None, on_progress=_noting_overflow(options.on_progress)))
     total = result.seconds.total + time.perf_counter() - start
 
@@ -79,6 +80,8 @@ def _obstacle(within: Verdict) -> str | None:
         case Inconclusive(cause="time"):
             # Its own reason has only the time that was left.
             return "the time limit was reached"
+        case Vacuous(why=NeverReached()):
+            return "no run reaches one of the @reachable goals"
         case Inconclusive(reason) | Vacuous(reason):
             return reason
     return None

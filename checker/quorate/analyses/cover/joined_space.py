@@ -35,7 +35,7 @@ from quorate.search.cover.learning_search import FootprintGrewError
 from quorate.search.engine import SearchEngine
 from quorate.search.exploration import SearchRun
 from quorate.search.options import SearchOptions
-from quorate.search.pruned_sends import find_always_pruned_send
+from quorate.search.pruned_sends import SendCoverage, decode_sends, find_always_pruned_send
 from quorate.search.results import Violation
 from quorate.search.symmetry.reduction import NotSymmetric, SymmetryFinder
 
@@ -111,33 +111,52 @@ class JoinedSpace(CoveredSpace):
     def _confirm_walks(self) -> None:
         auditor = CoverAuditor(self.model, self, self.cover, self.check_time_and_memory)
         self.confirmed, results = auditor.walk(1 + self.state_count // KEYS_PER_STRIDE)
+        self._note_sends(results)
         number = None if results.failure is None else results.failure.violation.property
         if number is not None and self.safety[number].name in self.proved:
             disagree("it missed a violation")
 
-    # -- goals, which joins do not decide
+    # -- what only runs of the declared model show: its goals, and that its sends have room
 
     @property
     def open_goals(self) -> set[int]:
         return {n for n, prop in enumerate(self.safety) if prop.kind == "reachable"} - self.stats.witnesses.keys()
 
-    def take_witnesses(self, leader: SearchEngine) -> None:
-        """Take the witnesses of the open goals from another search, if that has all of them."""
+    @property
+    def lacks_room(self) -> bool:
+        """True while the runs so far have reached some send only in pruned steps."""
+        return find_always_pruned_send(self.model, self._real_sends) is not None
+
+    @property
+    def needs_runs(self) -> bool:
+        return bool(self.open_goals) or self.lacks_room
+
+    def learn_from(self, leader: SearchEngine) -> None:
+        """Take the sends that another search has reached, and its witnesses if it has one for each open goal."""
+        self._real_sends.update(leader.send_coverage())
         if leader.has_witnesses(goals := self.open_goals):
             for goal in goals:
                 path = leader.path_to(leader.stats.witnesses[goal])
                 self.traces.record(WalkFailure(path, Violation("reachable", 0, goal)))
 
-    def walk_to_goals(self) -> WalkResults:
-        """Take the next block of random walks, and keep its witnesses."""
+    def walk(self) -> WalkResults:
+        """Take the next block of random walks, and keep its sends and its witnesses."""
         block = replace(walk_block(self.model, self, WALKS_PER_TURN), first=self._walks)
         self._walks += block.count
         results = self._walker.run_block(block, self.is_over)
+        self._note_sends(results)
         for goal in self.open_goals & results.witnesses.keys():
             event = results.witnesses[goal]
             path = self._walker.replay_walk(block, event.walk, event.steps)
             self.traces.record(self.traces.shorten(WalkFailure(path, event.violation)))
         return results
+
+    def _note_sends(self, results: WalkResults) -> None:
+        self._real_sends.update(decode_sends(self.kernel.system, self.kernel.coverage_plans, list(results.coverage)))
+
+    @cached_property
+    def _real_sends(self) -> set[SendCoverage]:
+        return set()
 
     @cached_property
     def _walker(self) -> Walker:

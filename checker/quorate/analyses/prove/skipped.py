@@ -19,11 +19,13 @@ from quorate.data.reasons.unproved import SkippedUndecided
 from quorate.data.results import CheckResult, PropertyResult, PropertyResults
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proof, Vacuous, Violated
 from quorate.host.deadline import Deadline
+from quorate.language.capacity_bounds import pruning_networks
 from quorate.language.loading.property_selection import non_temporal_properties, select_properties
 from quorate.search.exploration import Exploration
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.liveness.implicit_loss import with_implicit_loss
 from quorate.search.options import SearchOptions
+from quorate.search.verdicts import find_unexplored_send
 
 MAX_COVERING_WORK = 20_000_000
 """The work after which covering leaves a property undecided: about ten seconds."""
@@ -88,6 +90,19 @@ def require_decided(result: ProofResult, searched: Sequence[PropertyResult]) -> 
     """Withdraw a pass if a skipped property stays undecided."""
     names = _undecided(result, searched)
     return replace(result, verdict=Inconclusive(SkippedUndecided(names))) if result and names else result
+
+
+def require_room_for_sends(result: ProofResult, build: ModelBuild, deadline: Deadline) -> ProofResult:
+    """Withdraw a pass within a pruning capacity if a short search reaches some send only in steps that it prunes."""
+    if not result or result.scope.free or not pruning_networks(build.model):
+        return result
+    limits = Limits(MAX_INSTANCE_STATES, None, deadline.max_time, default_memory_limit())
+    options = SearchOptions(limits, deadline.interrupted, threads=1, with_advice=False)
+    with suppress(LoadError), Exploration(build.without_history(), (), options, may_interpret=True) as run:
+        run.run()
+        if (unexplored := find_unexplored_send(run.model, run.search, run.initial.cuts)) is not None:
+            return replace(result, verdict=Inconclusive(unexplored))
+    return result
 
 
 def with_failed_properties(result: ProofResult, searched: list[PropertyResult], build: ModelBuild) -> ProofResult:

@@ -92,9 +92,12 @@ class NeedsCapacity:
 
 @dataclass(frozen=True)
 class SendAlwaysPruned:
-    """A send at `location` that `action` reaches only in steps that a capacity prunes. `remedies` raise it."""
+    """A send at `location` that `action` reaches only in steps that a capacity prunes. `remedies` raise it.
 
-    action: str
+    Without an `action`, the bound of the network at `location` prunes an initial state.
+    """
+
+    action: str | None
     location: str
     remedies: tuple[str, ...]
 
@@ -286,6 +289,8 @@ def describe_reason(reason: InconclusiveReason) -> str:
             return "a run sends too many distinct messages to be stored; give the network a large capacity="
         case NeedsCapacity(network):
             return f"only the exact search decides this property, and it needs a capacity= for {network}"
+        case SendAlwaysPruned(None, location, remedies):
+            return f"an initial state exceeds the bound of the network at {location}; try {join_names(remedies)}"
         case SendAlwaysPruned(action, location, remedies):
             problem = f"the capacity prunes every step of {action} that reaches the send at {location}"
             return f"{problem}; try {join_names(remedies)}"

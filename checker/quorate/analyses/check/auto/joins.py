@@ -34,12 +34,13 @@ EARLY_WORK = 2 * SECOND
 """The default network is faster where it suffices, so it runs alone for this much work."""
 WORK_BEFORE_BOOST = 1 * SECOND
 MAX_WALKING_WORK = 10 * SECOND
-"""How long random walks look for the goals, once the invariants are proved."""
+"""How long random walks look for goals and for sends with room, once the invariants are proved."""
 
 
 def may_join(leader: SearchRun[Any]) -> bool:
+    # Without an invariant, only the asserts count, and joins cannot tell whether a run reaches any.
+    has_subject = any(prop.is_any_invariant for prop in leader.selected)
     # The check for a cycle of locks is compiled as an invariant, but only the exact search reports it.
-    has_subject = not leader.selected or any(prop.is_any_invariant for prop in leader.selected)
     return has_subject and bool(consuming_networks(leader.model)) and leader.compiled == leader.selected
 
 
@@ -78,7 +79,7 @@ class JoinsEngine(CoveringEngine):
     def _advance(self) -> CoverRun | None:
         if self._proof is not None:
             self.work += WAITING_WORK
-            return self._pass_if_goals_are_reached(self._proof)
+            return self._pass_if_runs_are_known(self._proof)
         safety = non_temporal_properties(self.exact.selected)
         if safety and all(prop.name in self.answers for prop in safety):
             self.close()
@@ -98,24 +99,24 @@ class JoinsEngine(CoveringEngine):
         self._proof = space
         results = run.finish(None).verdicts.replay_safety(deadlock=False).declared
         passed = [item for item in results if isinstance(item.verdict, Holds | HoldsWithinBounds)]
-        self._answer(item for item in passed if item.name in space.proved)
+        self._answer(item for item in passed if item.name in space.proved and not space.lacks_room)
         others = (prop for prop in run.selected if prop.name not in space.proved)
         if needs_complete_search(self.exact) or any(prop.kind != "reachable" for prop in others):
             self.close()
             return None
-        return self._pass_if_goals_are_reached(space)
+        return self._pass_if_runs_are_known(space)
 
-    def _pass_if_goals_are_reached(self, space: JoinedSpace) -> CoverRun | None:
+    def _pass_if_runs_are_known(self, space: JoinedSpace) -> CoverRun | None:
         if not self.is_alone:
-            space.take_witnesses(self.exact.search)
-        if space.open_goals and self._walking_work < MAX_WALKING_WORK:
-            results = space.walk_to_goals()
+            space.learn_from(self.exact.search)
+        if space.needs_runs and self._walking_work < MAX_WALKING_WORK:
+            results = space.walk()
             work = work_of_steps(space.kernel, results.walks + sum(results.taken), sum(results.counts[1::2]))
             self._walking_work += work
             self.work += work
-        elif space.open_goals and self.is_alone:
+        elif space.needs_runs and self.is_alone:
             self.close()
-        if space.open_goals:
+        if space.needs_runs:
             return None
         self.is_running = False
         return self.run

@@ -44,7 +44,8 @@ class DeadMessages:
         """Return False only if a message is dead in a key. Keeping a message is always sound."""
         if not self.is_on or len(mail.receivers) != 1:
             return not self.is_dead(key, mail)
-        # A new view has no later ones yet, so most messages seem dead there. This guess saves most repairs.
+        # A new view has no later ones yet, so most messages seem dead there, and would soon need a repair. Guess that a
+        # message is live if each small cell of the view has a value with which the message has been live before.
         features = key.views[mail.receivers[0]].features
         if features & ~mail.live_features and self.is_dead(key, mail):
             return False

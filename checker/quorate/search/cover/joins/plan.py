@@ -6,18 +6,18 @@ clears. The engine applies these to its joined networks.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterable, Mapping, Set
+from collections.abc import Callable, Collection, Container, Iterable, Mapping, Set
 from dataclasses import replace
 from typing import Any, cast
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import child_nodes, locals_read, map_children, read_set, walk_ir
-from quorate.compiler.losses import reads_networks, with_idle_losses
+from quorate.compiler.losses import reads_networks
 from quorate.compiler.stubs import InterpretedAction, InterpretedCondition
 from quorate.data.errors import Span, UsageError
 from quorate.language.types import BoolType, MapType, NetworkType, Type, UnionType, loss_actions
 from quorate.language.types.networks import SparseSetType
-from quorate.search.cover.accesses import CellAccess
+from quorate.search.cover.accesses import AccessedCell, CellAccess
 from quorate.search.cover.plan import CoverPlan, is_at_actor, type_of
 
 MAX_LINKS = 256
@@ -62,8 +62,8 @@ class JoinPlan(CoverPlan):
     """The plan for a system `without_network_bounds`. It omits the properties that read a bag or a queue, and
     raises UsageError if other code does.
 
-    `networks` has the declared bags and FIFO networks by index. `cleared` maps each variable that is added to the
-    system to the network whose links are sent on it.
+    `networks` has the declared bags and FIFO networks by index. Each FIFO network gets an extra variable, to which a
+    step sends the links that it clears. `cleared` maps the index of that variable to the index of its network.
     """
 
     def __init__(
@@ -79,7 +79,7 @@ class JoinPlan(CoverPlan):
         rewriter = _ChannelRewriter(system, self.networks)
         losses = loss_actions({name: declared[name] for name in names})
         # The sets of a lossy queue include its losses, and a network with fewer messages in a bag is always included.
-        actions = [action for action in with_idle_losses(system, declared).actions if action.name not in losses]
+        actions = [action for action in system.actions if action.name not in losses]
         properties = without_network_readers(system.properties, self.networks.keys(), footprints)
         system = replace(system, actions=tuple(actions), properties=properties, temporal=())
         parts = (*actions, *system.constraints)
@@ -101,8 +101,12 @@ class JoinPlan(CoverPlan):
         if not self.reduces_whole(as_sets) or links > MAX_LINKS:
             raise UsageError("the messages have too many bits, types or links")
 
+    def _shows_overflow(self, variable: int, qualified: Collection[AccessedCell]) -> bool:
+        """Keep a set with a capacity in the key, since a joined network does not count its messages."""
+        return False
+
     def wide_actions(self) -> set[int]:
-        """Return the actions that access cells of other nodes, which no handler does."""
+        """Return the actions that access a cell at another node, if no handler accesses that cell in this way."""
 
         def foreign_cells(number: int) -> set[tuple[Any, ...]]:
             actor = self.actors[number]
