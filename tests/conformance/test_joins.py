@@ -127,6 +127,7 @@ def test_a_pass_names_the_capacity_and_has_a_replayed_witness(check_ordered, str
     # Each node sends four times, and must first make room for two of these on both its links.
     assert len(result.properties["goal"].witness.steps) - 1 >= 3 * (4 + 2 * 2)
     assert result.covering.confirmed > 0
+    assert result.symmetry.nodes == ("N",)
 
 
 @pytest.mark.parametrize("first", ["pass", IN_CPYTHON])

@@ -37,7 +37,7 @@ SHARES = {
 }
 """The work of each engine, relative to that of the exact search."""
 COVERING_HEAD_START = 0.05 * SECOND
-JOINS_PER_COVERING = 4
+JOINS_PER_COVERING = 20
 """The share of joins beside a leading covering search, which does not reduce bags and queues."""
 BOOST = 6
 """The factor on the shares while covering reduces, since the exact search then seldom finishes first. Smaller sizes
@@ -187,4 +187,4 @@ class CoverPortfolio(Portfolio):
         return [self.stack.enter_context(closing(JoinsEngine(self.exact, self.answers)))]
 
     def _granted(self, engine: SideEngine, shared: float) -> float:
-        return JOINS_PER_COVERING * shared
+        return JOINS_PER_COVERING * (shared if self.is_alone else self.meter.total)

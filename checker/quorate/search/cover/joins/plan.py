@@ -39,15 +39,20 @@ def without_network_readers(
 def without_network_bounds(system: ir.System, duplicating: Container[str]) -> ir.System:
     """Return a system without the `duplicating` actions, in which neither a capacity nor `late=` prunes a step."""
 
-    def relax(node: Any, late_locals: set[int]) -> Any:
+    def is_bound(node: Any, late_locals: set[int]) -> bool:
         match node:
-            # The guards of a stub only list its sites.
-            case ir.Guard(_, condition, site) if system.sites[site].is_capacity and read_set(condition):
-                return replace(node, condition=ir.Const(BoolType(), True))
-            case ir.Assign(slot) if slot in late_locals:
-                return replace(node, value=ir.Const(BoolType(), True))
-            case InterpretedAction(is_transient=test) if test is not None:
-                node = replace(node, is_transient=ir.Const(BoolType(), False))
+            # The guards of a stub read nothing. They only list its sites.
+            case ir.Guard(_, condition, site) if system.sites[site].is_capacity or system.sites[site].is_late:
+                return bool(read_set(condition) or locals_read(condition))
+            case ir.Assign(slot):
+                return slot in late_locals
+        return False
+
+    def relax(node: Any, late_locals: set[int]) -> Any:
+        if isinstance(node, tuple):
+            node = tuple(item for item in node if not is_bound(item, late_locals))
+        if isinstance(node, InterpretedAction) and node.is_transient is not None:
+            node = replace(node, is_transient=ir.Const(BoolType(), False))
         return map_children(node, lambda child: relax(child, late_locals)) if child_nodes(node) else node
 
     def late_locals_of(action: ir.ActionIR) -> set[int]:
