@@ -102,7 +102,7 @@ class Module:
         return f", !llvm.loop !{len(self._loop_hints) + 1}"
 
     def declare(self, name: str, result: str, parameters: str) -> None:
-        """Declare an LLVM intrinsic."""
+        """Declare an LLVM intrinsic, or a memory function of the C library."""
         self._declared[name] = f"declare {result} @{name}({parameters})"
 
     def define_intrinsic(self, name: str, result: str, parameters: str, *body: str) -> None:

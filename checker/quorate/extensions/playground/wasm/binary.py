@@ -69,6 +69,8 @@ COMPARISONS = {
 }
 BIT_COUNTS = {"@llvm.ctlz.i64": 0x79, "@llvm.cttz.i64": 0x7A, "@llvm.ctpop.i64": 0x7B}
 """The i64 opcode for each of LLVM's bit-counting intrinsics."""
+MEMORY_COPY = b"\xfc\x0a\x00\x00"
+"""The instruction `memory.copy` within memory 0. Its ranges may overlap."""
 LOAD = {1: (0x2D, 0), 8: (0x2D, 0), 16: (0x2F, 1), 32: (0x28, 2), 64: (0x29, 3)}
 """The opcode and log2 of the alignment for each access width in bits."""
 STORE = {1: (0x3A, 0), 8: (0x3A, 0), 16: (0x3B, 1), 32: (0x36, 2), 64: (0x37, 3)}

@@ -12,6 +12,7 @@ from quorate.extensions.playground.wasm.binary import (
     COMPARISONS,
     CONST,
     LOAD,
+    MEMORY_COPY,
     STORE,
     WasmOp,
     sleb128,
@@ -49,6 +50,27 @@ def _copy_and_compare(source: int, compared: int, target: int, count: int) -> It
             yield _op(WasmOp.LOCAL_GET, array) + _load_word(source, word) + _op(*STORE[64], 8 * word)
 
 
+def _move_bytes(target: int, source: int, size: int) -> Iterator[bytes]:
+    for local in (target, source, size):
+        yield _op(WasmOp.LOCAL_GET, local)
+    yield MEMORY_COPY
+
+
+def _bytes_differ(left: int, right: int, size: int) -> Iterator[bytes]:
+    """Compare word by word in a loop. The size must be a positive multiple of 8."""
+    yield bytes([WasmOp.BLOCK, WasmOp.I32, WasmOp.LOOP, WasmOp.EMPTY])
+    yield _load_word(left, 0) + _load_word(right, 0) + _op(COMPARISONS["ne"][1])
+    # A difference leaves the `if`, the loop and the block, with the result 1.
+    yield bytes([WasmOp.IF, WasmOp.EMPTY]) + _i32_const(1) + _op(WasmOp.BR, 2) + _op(WasmOp.END)
+    yield _increment(left, 8) + _increment(right, 8) + _increment(size, -8)
+    yield _op(WasmOp.LOCAL_GET, size) + _op(WasmOp.BR_IF, 0) + _op(WasmOp.END)
+    yield _i32_const(0) + _op(WasmOp.END)
+
+
+def _increment(local: int, amount: int) -> bytes:
+    return _op(WasmOp.LOCAL_GET, local) + _i32_const(amount) + _op(ARITHMETIC["add"][0]) + _op(WasmOp.LOCAL_SET, local)
+
+
 def _store_if_zero(address: int, value: int) -> Iterator[bytes]:
     """Implement compare-and-swap from zero as a plain store that succeeds, since no other thread can intervene."""
     yield _op(WasmOp.LOCAL_GET, address) + _op(WasmOp.LOCAL_GET, value) + _op(*STORE[32], 0) + _i32_const(1)
@@ -56,6 +78,8 @@ def _store_if_zero(address: int, value: int) -> Iterator[bytes]:
 
 INTRINSICS: dict[str, Callable[..., Iterator[bytes]]] = {
     "add_words": _add_words,
+    "bytes_differ": _bytes_differ,
     "copy_and_compare": _copy_and_compare,
+    "move_bytes": _move_bytes,
     "store_if_zero": _store_if_zero,
 }
