@@ -29,11 +29,16 @@ def run_jobs[Job, Result](
     interrupted: Callable[[], bool],
     on_progress: Callable[[Job, Any], None],
     is_cancelled: Callable[[Job], bool] = lambda _: False,
+    *,
+    may_fork: bool = False,
 ) -> Generator[tuple[Job, Result | WorkerDied | None]]:
     """Run `work(job, interrupted, report_progress)` for each job, and yield (job, result) in completion order.
 
     A job is stopped after an interruption, or once it `is_cancelled`: it is signaled if it is running, and otherwise
     yielded with None. A worker that dies is replaced. Re-raise errors from `work` as `start_child` describes.
+
+    A forked worker inherits the redirected output and the locks of a live progress display, so `may_fork` is only for
+    work that prints nothing.
     """
     waiting = deque(jobs)
     running: dict[SupervisedChild, Job] = {}
@@ -42,7 +47,7 @@ def run_jobs[Job, Result](
     is_stopping = False
     grace = Deadline()
     with ExitStack() as stack:
-        idle = [_start_worker(work, stack) for _ in range(min(workers, len(jobs)))]
+        idle = [_start_worker(work, stack, may_fork=may_fork) for _ in range(min(workers, len(jobs)))]
         while waiting or running:
             if not is_stopping and interrupted():
                 is_stopping = True
@@ -55,7 +60,7 @@ def run_jobs[Job, Result](
                 if is_stopping or is_cancelled(waiting[0]):
                     yield waiting.popleft(), None
                     continue
-                worker = idle.pop() if idle else _start_worker(work, stack)
+                worker = idle.pop() if idle else _start_worker(work, stack, may_fork=may_fork)
                 running[worker] = waiting.popleft()
                 worker.send(running[worker])
             wait_for_any(running, POLL_SECONDS)
@@ -78,9 +83,8 @@ def run_jobs[Job, Result](
                     on_progress(running[worker], value)
 
 
-def _start_worker(work: Callable[..., Any], stack: ExitStack) -> SupervisedChild:
-    # A forked worker would inherit the redirected output and the locks of a live progress display.
-    return stack.enter_context(SupervisedChild(_worker_loop, work, gc.get_threshold(), may_fork=False))
+def _start_worker(work: Callable[..., Any], stack: ExitStack, *, may_fork: bool) -> SupervisedChild:
+    return stack.enter_context(SupervisedChild(_worker_loop, work, gc.get_threshold(), may_fork=may_fork))
 
 
 def _send_progress(pipe: Connection, progress: object) -> None:
