@@ -41,7 +41,8 @@ class SymbolicParameters:
         self.resolver = resolver
         self.symbols = {name: z3.Int(f"{name}!") for name in resolver.free}
         self.assumptions = [self.condition(condition) for condition in resolver.conditions]
-        self._validity_cache: dict[str, bool] = {}
+        self._validity_cache: dict[int, tuple[BoolTerm, bool]] = {}
+        """The answers of `is_valid` by z3 id. Each entry keeps its claim alive, so that z3 does not reuse the id."""
 
     def is_symbolic(self, constant: int | Expression) -> bool:
         """Return True if the constant depends on a free parameter."""
@@ -73,10 +74,11 @@ class SymbolicParameters:
         """Return True if z3 proves the arithmetic claim for all values of the parameters at which the model loads."""
         if isinstance(claim, bool):
             return claim
-        key = claim.sexpr()
+        key = claim.get_id()
         if key not in self._validity_cache:
-            self._validity_cache[key] = entails(self.assumptions, claim)
-        return self._validity_cache[key]
+            self._validity_cache[key] = claim, entails(self.assumptions, claim)
+        _, is_valid = self._validity_cache[key]
+        return is_valid
 
     def is_constant(self, term: IntTerm) -> bool:
         """Return True if a term depends on nothing but parameters."""
