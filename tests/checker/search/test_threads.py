@@ -111,6 +111,7 @@ class Switching:
         self.now = 0
         self.monkeypatch.setattr("quorate.search.engine.LONG_SEARCH_SECONDS", 0.0)
         self.monkeypatch.setattr(Kernel, "optimize_seconds", long)
+        self.monkeypatch.setattr(bfs.BreadthFirstSearch, "_ends_before_optimized", lambda _: False)
         result = found(model, options, threads)
         assert self.kernel.code.quick == (long == float("inf"))
         return result
@@ -183,3 +184,25 @@ def test_a_repeated_search_counts_its_earlier_runs_toward_optimization(searched,
         quorate.check(searched[0], properties=["full"], strategy="exact", cache_dir=tmp_path)
         has_optimized.append(bool(optimized))
     assert has_optimized == [False, False, True]
+
+
+@NOTHING
+@pytest.mark.parametrize(("max_states", "is_optimized"), [(39, False), (10**9, True)])
+def test_a_search_near_its_state_limit_is_not_optimized(
+    in_small_batches, searched, max_states, is_optimized, monkeypatch
+):
+    # Each state takes one second on this clock, and optimizing takes twenty.
+    def check_limits(search):
+        seconds[0] = search.store.count
+        original(search)
+
+    seconds, optimized, original = [0.0], [], bfs.BreadthFirstSearch._check_limits
+    clock = SimpleNamespace(perf_counter=time.perf_counter, process_time=lambda: seconds[0])
+    monkeypatch.delenv("QUORATE_NO_OPTIMIZE", raising=False)
+    monkeypatch.setattr(engine, "time", clock)
+    monkeypatch.setattr(bfs, "time", clock)
+    monkeypatch.setattr(bfs.BreadthFirstSearch, "_check_limits", check_limits)
+    monkeypatch.setattr(Kernel, "optimize_seconds", 20.0)
+    monkeypatch.setattr(Kernel, "optimize", lambda kernel: optimized.append(kernel))
+    quorate.check(searched[0], properties=["full"], strategy="exact", max_states=max_states, cache_dir=None)
+    assert bool(optimized) == is_optimized

@@ -171,6 +171,29 @@ def walker(model, depth):
     return Walker(kernel, 7, depth), kernel, [kernel.codec.encode(state) for state in model.initial_states()]
 
 
+class Climbs(Model):
+    height = Int(0, 9, init=0)
+
+    @action()
+    def climb(self):
+        require(self.height < 9)
+        self.height += 1
+
+    @invariant
+    def is_low(self):
+        return self.height < 3
+
+
+def test_visits_continue_after_the_violation_that_ends_the_results():
+    taker, _, starts = walker(Climbs(), 6)
+    block = walks.WalkBlock(0, 4, starts)
+    visited = []
+    results = taker.visit_block(block, lambda states: visited.extend(map(tuple, states)))
+    assert results.failure.steps == 3
+    assert results == taker.run_block(block)
+    assert visited == [(height,) for height in range(7)]
+
+
 def test_an_action_is_drawn_first_and_then_its_arguments():
     """An action with many argument choices must not crowd out the other actions."""
     taker, _, starts = walker(Draws(), 1)

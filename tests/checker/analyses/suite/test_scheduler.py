@@ -91,3 +91,19 @@ def test_a_proof_is_recognized_although_its_outcome_has_other_defaults(checks, m
     search, proof = checks("True")
     outcomes = scheduler.run_checks([search, proof], 2, bool)
     assert [isinstance(outcome.check, ProofCheck) for outcome in outcomes] == [False, True]
+
+
+def test_each_proof_may_use_every_core(checks, monkeypatch):
+    solvers = []
+
+    def finish(check, resources):
+        solvers.append(resources.solvers)
+        return CheckOutcome(check, "holds", Exit.HOLDS)
+
+    def run_here(work, jobs, *_):
+        return ((job, work(job, bool, bool)) for job in jobs)
+
+    monkeypatch.setattr(scheduler, "run_check", finish)
+    monkeypatch.setattr(scheduler, "run_jobs", run_here)
+    list(scheduler.run_checks(checks("True"), 8, bool))
+    assert solvers == [8, 4]
