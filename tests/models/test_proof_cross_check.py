@@ -15,7 +15,7 @@ def is_contradicted(spec):
     build = ModelBuild(find_model(spec)()).with_history()
     properties = [prop for prop in build.model._meta.model_properties() if prop._is_provable]
     free = free_parameters(find_model("raft")(), ())
-    with StateSpaceCache(properties, lambda: False) as spaces:
+    with StateSpaceCache(properties) as spaces:
         return (
             find_contradicting_instance(build, free, [prop.name for prop in properties], spaces, Deadline()) is not None
         )

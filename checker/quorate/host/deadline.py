@@ -17,6 +17,19 @@ MIN_SECONDS = 1e-6
 """The time limit of a search that starts after its deadline. A limit must be positive."""
 
 
+_delegated_seconds = 0.0
+
+
+def cpu_seconds() -> float:
+    """Return the CPU time of this process, plus that of the work that other processes have done for it."""
+    return time.process_time() + _delegated_seconds
+
+
+def add_delegated_work(seconds: float) -> None:
+    global _delegated_seconds
+    _delegated_seconds += seconds
+
+
 class DeadlineExceeded(Exception):  # noqa: N818 - an outcome, not an error
     """The exception that cancels work when its `Deadline` expires."""
 
@@ -60,6 +73,10 @@ class Deadline:
         """Return the deadline of a phase that may take at most `seconds` of the remaining time."""
         seconds = min(seconds, self.seconds_left)
         return Deadline(None if seconds == math.inf else seconds, self.interrupted, self.clock)
+
+    def within_cpu(self, seconds: float) -> Deadline:
+        """Return the deadline of a phase that may take at most `seconds` of CPU time. This deadline interrupts it."""
+        return Deadline(seconds, self, cpu_seconds)
 
     def share(self, fraction: float) -> Deadline:
         """Return the deadline of a phase that may take a positive fraction of the remaining time."""

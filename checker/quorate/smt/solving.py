@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
+import math
 import signal
-from collections.abc import Sequence
+import sys
+import threading
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from typing import Any
 
 import z3
@@ -13,27 +18,50 @@ from quorate.host.deadline import Deadline
 MIN_QUERY_SECONDS = 0.05
 
 
-def check_sat(solver: Any, deadline: Deadline, *assumptions: Any, max_time: float | None = None) -> Any:
-    """Run `solver.check` for at most `max_time` seconds. Raises the same exceptions as `deadline.check`.
-
-    z3 measures only wall-clock time, so with a CPU-time deadline the query is retried until that time is used up.
-    """
-    stop_at = None if max_time is None else deadline.clock() + max_time
-    while True:
-        limits = (deadline.remaining, None if stop_at is None else stop_at - deadline.clock())
-        seconds = min((limit for limit in limits if limit is not None), default=None)
-        if seconds is not None:
-            solver.set("timeout", int(1000 * max(MIN_QUERY_SECONDS, seconds)))
+def check_sat(solver: Any, deadline: Deadline, *assumptions: Any, max_time: float = math.inf) -> Any:
+    """Run `solver.check` for at most `max_time` seconds. Raises the same exceptions as `deadline.check`."""
+    deadline.check()
+    with time_limit(solver, deadline.within(max_time)):
         status = _check_assuming(solver, assumptions) if assumptions else solver.check()
-        if status != z3.unknown:
-            return status
-        reason = solver.reason_unknown()
-        if reason == "interrupted from keyboard":
+    if status == z3.unknown:
+        if solver.reason_unknown() == "interrupted from keyboard":
             # z3 swallowed the SIGINT, so raise it again.
             signal.raise_signal(signal.SIGINT)
         deadline.check()
-        if reason not in ("timeout", "canceled") or (stop_at is not None and deadline.clock() >= stop_at):
-            return status
+    return status
+
+
+def check_within(solver: Any, seconds: float, *assumptions: Any) -> Any:
+    """Run `solver.check` for at most `seconds` of CPU time."""
+    with time_limit(solver, Deadline(seconds, clock=time.process_time)):
+        return solver.check(*assumptions)
+
+
+@contextmanager
+def time_limit(solver: Any, deadline: Deadline) -> Iterator[None]:
+    """Interrupt the solver once `deadline` has expired. z3's own timeout cannot count CPU time."""
+    if deadline.expires_at is None:
+        yield
+    elif sys.platform == "emscripten":
+        # A browser has no threads.
+        solver.set("timeout", int(1000 * max(MIN_QUERY_SECONDS, deadline.seconds_left)))
+        yield
+    else:
+        has_ended = threading.Event()
+        timer = threading.Thread(target=_interrupt_when_expired, args=(solver, deadline, has_ended), daemon=True)
+        timer.start()
+        try:
+            yield
+        finally:
+            has_ended.set()
+            timer.join()
+
+
+def _interrupt_when_expired(solver: Any, deadline: Deadline, has_ended: threading.Event) -> None:
+    # z3 ignores an interrupt that comes before its check starts, so the loop repeats it.
+    while not has_ended.wait(min(max(MIN_QUERY_SECONDS, deadline.seconds_left), threading.TIMEOUT_MAX)):
+        if deadline.is_expired:
+            solver.interrupt()
 
 
 def _check_assuming(solver: Any, assumptions: Sequence[Any]) -> Any:

@@ -178,7 +178,7 @@ class _BmcUnroller:
         props = usable_hypotheses(build, list(dict.fromkeys([*goals, *invariants, *usable_lemmas(model)])), goals)
         prover = Prover(build, props, QUERY_SECONDS, self.deadline, lambda line: None, minimize_core=False)
         self.queries = prover.make_solver()
-        prover.stopped = self.deadline.within(PROVING_SECONDS)
+        prover.stopped = self.deadline.within_cpu(PROVING_SECONDS)
         prover.run(InProcessPool(self.queries), (n for n in prover.indices if props[n].kind == "invariant"), 1)
         # Asserting the proved invariants in every unrolled state saves the solver most of its work.
         self.proved = sorted(prover.proved_properties())

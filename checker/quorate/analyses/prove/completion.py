@@ -239,11 +239,8 @@ class ProofCompletion:
             return
         sources = not_none_lemmas(self.build, failures, {prop.name for prop in self.session.candidates})
         guesses = {lemma: source for source in sources for lemma in self._compiled(source)}
-        seconds = self.session.exploration_seconds()
-        false = {
-            item.property
-            for item in find_false_lemmas(self.build, list(guesses), self.session.deadline.within(seconds))
-        }
+        false_lemmas = find_false_lemmas(self.build, list(guesses), self.session.exploration_deadline())
+        false = {item.property for item in false_lemmas}
         guesses = {lemma: source for lemma, source in guesses.items() if lemma.name not in false}
         if not guesses:
             return

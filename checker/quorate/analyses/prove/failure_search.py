@@ -45,10 +45,10 @@ def require_no_failure(result: ProofResult, build: ModelBuild, deadline: Deadlin
         return result
     searched = build.without_history().for_safety(())
     for engine in _confirming_engines(searched):
-        if (seconds := deadline.within(search_time).seconds_left) <= 0:
+        if (stopped := deadline.within_cpu(search_time))():
             break
-        limits = Limits(MAX_CONFIRMING_STATES, None, seconds, default_memory_limit())
-        options = SearchOptions(limits, deadline.interrupted, symmetry=True, with_advice=False)
+        limits = Limits(MAX_CONFIRMING_STATES, max_memory=default_memory_limit())
+        options = SearchOptions(limits, stopped, symmetry=True, with_advice=False)
         try:
             run = engine(searched, (), options)
         except LoadError:
@@ -100,10 +100,9 @@ def find_step_failure(
     variables = build.model._meta.variables
     try_nearby = any(not isinstance(variables.get(failure.variable or ""), NetworkType) for failure in suspects)
     for candidate in itertools.chain([build], itertools.islice(_nearby_builds(build, free), MAX_SEARCHES * try_nearby)):
-        remaining = deadline.seconds_left
         if deadline.is_over():
             break
-        reachable = spaces.reachable(candidate, remaining, MAX_INSTANCE_STATES)
+        reachable = spaces.reachable(candidate, deadline, MAX_INSTANCE_STATES)
         try:
             trace = reachable.failure_trace()
         except TransientOverflowError:

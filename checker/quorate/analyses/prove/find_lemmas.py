@@ -86,7 +86,7 @@ def find_lemmas(
         raise NothingCheckedError(f"{type(build.model).__name__} has no invariant to infer lemmas for")
     with (
         stop_signal(interrupted) as stopped,
-        StateSpaceCache(goals, stopped) as spaces,
+        StateSpaceCache(goals) as spaces,
     ):
         free = tuple(dict.fromkeys([*for_any, *node_count_parameters(build.model)]))
         effort = WorkBudget(max(max_time, DEFAULT_SECONDS), Deadline(max_time, stopped))

@@ -79,9 +79,8 @@ def search_exactly(build: ModelBuild, lemmas: Sequence[Property], states: int, d
     """Yield a counterexample to each lemma that one of the first `states` reachable states violates."""
     if not lemmas or deadline.is_over():
         return
-    limits = Limits(states, None, deadline.seconds_left, default_memory_limit())
     # z3 can handle some models whose states cannot be packed.
-    with suppress(LoadError, ParameterError), ReachableSet(build, lemmas, limits, deadline.interrupted) as reachable:
+    with suppress(LoadError, ParameterError), ReachableSet(build, lemmas, states, deadline) as reachable:
         yield from filter(None, (reachable.violation_trace(lemma.name) for lemma in lemmas))
 
 

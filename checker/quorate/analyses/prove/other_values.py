@@ -136,7 +136,7 @@ class OtherValues:
     def _violation(self, instance: ModelBuild) -> Trace | None:
         if instance not in self._traces:
             self.budget.spend(1, INSTANCE_RATE)
-            reachable = self.spaces.reachable(instance, self.budget.deadline.remaining, MAX_STATES_LARGER)
+            reachable = self.spaces.reachable(instance, self.budget.deadline, MAX_STATES_LARGER)
             self._traces[instance] = None
             with suppress(LoadError):
                 self._traces[instance] = reachable.first_violation_trace(self.goals)

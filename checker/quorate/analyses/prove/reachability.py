@@ -14,6 +14,7 @@ from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.trace import Trace
 from quorate.data.verdict import Inconclusive
 from quorate.extension_table import BACK_ENDS
+from quorate.host.deadline import Deadline
 from quorate.language.fair_loss import default_networks
 from quorate.language.properties.base import Property
 from quorate.language.state import State
@@ -37,13 +38,14 @@ def is_coverable(build: ModelBuild, properties: Sequence[Property]) -> bool:
 
 
 class ReachableSet:
-    """The states that a search reaches within `limits`, and the violations of `properties` among them. The search runs
-    once, on first use. Use as a context manager."""
+    """The states that a search reaches within `max_states` and the `deadline`, and the violations of `properties`
+    among them. The search runs once, on first use. Use as a context manager."""
 
     def __init__(
-        self, build: ModelBuild, properties: Sequence[Property], limits: Limits, interrupted: Callable[[], bool]
+        self, build: ModelBuild, properties: Sequence[Property], max_states: int | None, deadline: Deadline
     ) -> None:
-        self.build, self.properties, self.limits, self.interrupted = build, tuple(properties), limits, interrupted
+        self.build, self.properties = build, tuple(properties)
+        self.max_states, self.deadline = max_states, deadline
         self.hit_limit = False
         self._step_violations: dict[str, Callable[[], Trace]] = {}
         """A trace factory for each violated step invariant, by name."""
@@ -121,7 +123,8 @@ class ReachableSet:
         return run
 
     def _explore(self, properties: tuple[Property, ...], *, keep_going: bool) -> Exploration:
-        run = Exploration(self.build, properties, SearchOptions(self.limits, self.interrupted, keep_going=keep_going))
+        limits = Limits(self.max_states, max_memory=default_memory_limit())
+        run = Exploration(self.build, properties, SearchOptions(limits, self.deadline, keep_going=keep_going))
         self._exit_stack.enter_context(run)
         self.hit_limit |= run.run() not in (None, Inconclusive(StoppedAtViolation()))
         return run
@@ -140,8 +143,8 @@ def _violation_traces(run: Exploration, *kinds: ViolationKind) -> dict[str, Call
 class StateSpaceCache:
     """A cache of the reachable states of each instance of a model. Use as a context manager."""
 
-    def __init__(self, properties: Sequence[Property], interrupted: Callable[[], bool]) -> None:
-        self.properties, self.interrupted = properties, interrupted
+    def __init__(self, properties: Sequence[Property]) -> None:
+        self.properties = properties
         self._by_build: dict[ModelBuild, ReachableSet] = {}
 
     def __enter__(self) -> StateSpaceCache:
@@ -151,14 +154,14 @@ class StateSpaceCache:
         for reachable in self._by_build.values():
             reachable.__exit__()
 
-    def reachable(self, build: ModelBuild, seconds: float | None, max_states: int | None = None) -> ReachableSet:
+    def reachable(self, build: ModelBuild, deadline: Deadline, max_states: int | None = None) -> ReachableSet:
         """Return the reachable states of `build`, explored lazily within the given limits. A cached search that hit a
         limit is discarded if `max_states` has changed."""
-        cached, limits = self._by_build.get(build), Limits(max_states, None, seconds, default_memory_limit())
-        if cached is None or (cached.hit_limit and max_states != cached.limits.max_states):
+        cached = self._by_build.get(build)
+        if cached is None or (cached.hit_limit and max_states != cached.max_states):
             if cached is not None:
                 cached.__exit__()
-            cached = self._by_build[build] = ReachableSet(build, self.properties, limits, self.interrupted)
+            cached = self._by_build[build] = ReachableSet(build, self.properties, max_states, deadline)
         # Searches that have not run yet use the new limits.
-        cached.limits = limits
+        cached.max_states, cached.deadline = max_states, deadline
         return cached

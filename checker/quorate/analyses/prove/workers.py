@@ -12,6 +12,7 @@ from pathlib import Path
 from quorate.analyses.prove.induction import SolverPool
 from quorate.analyses.prove.queries import Query, QueryAnswer, QuerySolver
 from quorate.data.reasons.unproved import NoTimeLeft, QueryTimedOut, SolverDied
+from quorate.host.deadline import add_delegated_work
 from quorate.host.supervision import (
     NO_MESSAGE,
     ChildExitedError,
@@ -22,7 +23,7 @@ from quorate.host.supervision import (
 )
 from quorate.smt.query_files import query_folder, saving_queries
 
-# The time that a solver may overrun its timeout before its process is killed.
+# The CPU time that a solver may overrun its timeout before its process is killed.
 GRACE_SECONDS = 5.0
 POLL_SECONDS = 0.1
 
@@ -86,7 +87,7 @@ class SolverProcessPool:
             if worker is None:
                 return
             worker.query = pending.pop()
-            worker.child.set_time_limit(worker.query.seconds + GRACE_SECONDS)
+            worker.child.set_time_limit(worker.query.seconds + GRACE_SECONDS, cpu_time=True)
             worker.child.send(worker.query)
 
     def _start_worker(self) -> _SolverWorker:
@@ -105,8 +106,10 @@ class SolverProcessPool:
             return
         if message is not NO_MESSAGE:
             worker.query = None
+            add_delegated_work(message.seconds)
             yield query, message
         elif worker.child.is_overdue():
+            add_delegated_work(query.seconds)
             yield self._kill_worker(worker), QueryAnswer("unknown", 0.0, why=QueryTimedOut())
 
     def _kill_worker(self, worker: _SolverWorker) -> Query:

@@ -441,7 +441,7 @@ def test_invariant_true_only_for_large_sizes_is_not_proved():
 
 def test_parameterized_proof_is_cross_checked_at_smallest_size(tmp_path):
     build = ModelBuild(Pages(), tmp_path)
-    with StateSpaceCache(Pages._meta.model_properties(), lambda: False) as spaces:
+    with StateSpaceCache(Pages._meta.model_properties()) as spaces:
         cross_check_proof(build, ["size"], ["some_room"], spaces, Deadline())
         with pytest.raises(InternalError, match="size=1"):
             cross_check_proof(build, ["size"], ["starts_at_three"], spaces, Deadline())
@@ -740,7 +740,7 @@ def test_state_limit_of_one_search_does_not_affect_next(tmp_path):
             return self.x < 3
 
     build = ModelBuild(Up, tmp_path)
-    with StateSpaceCache(Up._meta.model_properties(), lambda: False) as spaces:
+    with StateSpaceCache(Up._meta.model_properties()) as spaces:
         assert spaces.reachable(build, 60.0, 10).first_violated(["small"]) == "small"
         reachable = spaces.reachable(build, 60.0)
         assert reachable.is_complete

@@ -57,7 +57,7 @@ def table():
         typed.to_atom("m.diary[i][0] == t"),
         Atom("m.locked == 1", ()),
     ]
-    with StateSpaceCache((), lambda: False) as spaces:
+    with StateSpaceCache(()) as spaces:
         sample = StateSample(build, spaces, 10_000, effort)
         return sample, TruthTable(sample, build_vocabulary(build, typed.bound, atoms, {}), effort), effort
 
@@ -139,6 +139,6 @@ class Climb(Model):
 
 @pytest.mark.slow
 def test_sample_of_large_state_space_includes_deep_states():
-    with StateSpaceCache((), lambda: False) as spaces:
+    with StateSpaceCache(()) as spaces:
         sample = StateSample(ModelBuild(Climb()), spaces, 2_000, WorkBudget(600, Deadline(None, lambda: False)))
     assert {view.rung for view in sample.views(100_000)} == set(range(41))

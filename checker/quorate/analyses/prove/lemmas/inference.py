@@ -97,7 +97,7 @@ class LemmaInference:
         for name, count in self.build.model._meta.node_counts().items():
             try:
                 larger = self.build.with_parameters({name: count.resolve(self.build.model._meta.parameters_in_use) + 1})
-                reachable = self.spaces.reachable(larger, self.budget.deadline.remaining, MAX_STATES)
+                reachable = self.spaces.reachable(larger, self.budget.deadline, MAX_STATES)
                 if reachable.first_violated([goal.name for goal in self.goals]) is not None:
                     yield name
             except LoadError, ParameterError:

@@ -38,7 +38,7 @@ class StateSample:
 
     def __init__(self, build: ModelBuild, spaces: StateSpaceCache, max_states: int, budget: WorkBudget) -> None:
         """Run BFS up to `max_states`, adding deeper states if it is incomplete. Raises LoadError if packing fails."""
-        reachable = spaces.reachable(build, budget.deadline.remaining, max_states)
+        reachable = spaces.reachable(build, budget.deadline, max_states)
         search, rng = reachable.search, np.random.default_rng(3)
         self.build, self.kernel = build, search.kernel
         self.is_complete = reachable.is_complete

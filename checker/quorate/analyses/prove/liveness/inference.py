@@ -38,7 +38,7 @@ def infer_progress_lemmas(
     """
     # The conditions of a quantified claim have further arguments, which an atom cannot refer to.
     conditions = () if claim.prop.each else claim.prop.conditions
-    with StateSpaceCache((), budget.deadline.interrupted) as spaces:
+    with StateSpaceCache(()) as spaces:
         for samples, vocabulary, sliced in vocabulary_schedule(build, (), spaces, budget, conditions):
             first = _StuckStateSearch(samples, vocabulary, invariants, (), budget, log, sliced=sliced)
             for search in itertools.chain([first], first.at_larger_sizes()):

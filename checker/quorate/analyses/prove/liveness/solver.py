@@ -110,7 +110,7 @@ class LivenessSolver(ParameterizedSolver):
             return frozenset()
         used_before = self.rlimit_used
         query = Query("step", -1, seconds=self.query_time)
-        start = time.perf_counter()
+        start = time.process_time()
         answer = self._refute(list(claims), facts, query, start, share=share)
         answer = self._retry_with_counts(answer, claims, facts, query, start, share)
         self._charge_query(used_before)

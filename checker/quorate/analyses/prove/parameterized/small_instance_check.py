@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import itertools
 import math
-import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 
@@ -26,8 +25,8 @@ MAX_SUSPECT_INCREASE, MAX_SUSPECT_STATES = 6, 2_000
 """After a failed proof, a single parameter is raised this far while its state spaces stay this small."""
 MAX_INSTANCES, MAX_INSTANCE_STATES = 20, 200_000
 """The limits on instances and on states per instance. The check ends at the first instance with more states."""
-MAX_CPU_SECONDS, WALL_TIME_FACTOR = 10.0, 20
-"""The CPU time after which no further instance is searched, and the factor by which wall time may exceed it."""
+MAX_CPU_SECONDS = 10.0
+"""The CPU time after which no further instance is searched."""
 MAX_INTERPRETED_STEPS = 1_000
 """The steps to try in plain Python per instance. They take about as long as compiling the model."""
 
@@ -53,17 +52,15 @@ def find_small_violation(
 ) -> tuple[ModelBuild, str] | None:
     """Return the smallest instance that violates one of the properties `names`, and that property's name. Return None
     if none is found within `MAX_CPU_SECONDS`. Set `is_suspect` after a failed proof to try larger sizes."""
-    deadline = deadline.within(WALL_TIME_FACTOR * MAX_CPU_SECONDS)
-    cpu_limit = Deadline(MAX_CPU_SECONDS, deadline, time.process_time)
+    cpu_limit = deadline.within_cpu(MAX_CPU_SECONDS)
     max_increase = MAX_SUSPECT_INCREASE if is_suspect and len(bounds) == 1 else MAX_INCREASE
     for number, instance in enumerate(itertools.islice(small_instances(build, bounds, max_increase), MAX_INSTANCES)):
-        remaining = deadline.seconds_left
         if cpu_limit.is_over():
             return None
-        if _passes_interpreted_search(instance.model, names, spaces.interrupted):
+        if _passes_interpreted_search(instance.model, names, deadline.interrupted):
             continue
         is_extra = len(bounds) == 1 and number > MAX_INCREASE
-        reachable = spaces.reachable(instance, remaining, MAX_SUSPECT_STATES if is_extra else MAX_INSTANCE_STATES)
+        reachable = spaces.reachable(instance, deadline, MAX_SUSPECT_STATES if is_extra else MAX_INSTANCE_STATES)
         try:
             name = reachable.first_violated(names)
         except LoadError:
@@ -99,14 +96,13 @@ def find_contradicting_instance(
     if (small := find_small_violation(build, bounds, proved, spaces, deadline)) is not None:
         return small
     # Most of the smallest instances have one node. The model's own values were chosen to exercise the protocol.
-    remaining = None if deadline.expires_at is None else deadline.seconds_left
     if deadline.is_over():
         return None
-    if _passes_interpreted_search(build.model, proved, spaces.interrupted):
+    if _passes_interpreted_search(build.model, proved, deadline.interrupted):
         return None
     properties = tuple(prop for prop in spaces.properties if prop.name in proved)
-    limits = Limits(MAX_INSTANCE_STATES, None, remaining, default_memory_limit())
-    options = SearchOptions(limits, spaces.interrupted, symmetry=True)
+    limits = Limits(MAX_INSTANCE_STATES, None, deadline.max_time, default_memory_limit())
+    options = SearchOptions(limits, deadline.interrupted, symmetry=True)
     with suppress(LoadError), Exploration(build, properties, options) as run:
         run.run()
         for violation in run.search.stats.violations:

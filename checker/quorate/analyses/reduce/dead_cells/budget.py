@@ -3,24 +3,21 @@
 from __future__ import annotations
 
 import math
-import signal
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
 import z3
 
-from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.host.deadline import Deadline
 from quorate.smt.contexts import new_z3_context
+from quorate.smt.solving import check_sat
 from quorate.smt.terms import BoolTerm, and_, to_z3_bool
 
 EVALUATION_COST = 100
 """The charge for encoding one IR expression, which takes about as long as this many resource units."""
 QUERY_COST = 2_000
 """The charge for the overhead of one query."""
-NO_TIMEOUT = 2**32 - 1
-"""The value of z3's `timeout`, in milliseconds, that disables it."""
 
 
 class NoAnswerError(Exception):
@@ -91,19 +88,11 @@ class BudgetedSolver:
         """Decide a query. Raise NoAnswerError if z3 does not, and whatever the deadline raises."""
         self._budget.spend(QUERY_COST)
         self._solver.set("rlimit", math.ceil(min(self._budget.available, self._budget.turn)))
-        seconds = self._budget.deadline.remaining
-        timeout = NO_TIMEOUT if seconds is None else math.ceil(min(NO_TIMEOUT, max(1, 1000 * seconds)))
-        self._solver.set("timeout", timeout)
-        start = time.perf_counter()
         before = self._resource_count()
-        status = self._solver.check(*map(self._translate, assumptions))
-        if status == z3.unknown and self._solver.reason_unknown() == "interrupted from keyboard":
-            signal.raise_signal(signal.SIGINT)  # z3 swallowed the signal
+        status = check_sat(self._solver, self._budget.deadline, *map(self._translate, assumptions))
         self._budget.spend(self._resource_count() - before)
         if status == z3.unknown:
-            # z3's timer runs on the wall clock, so it can expire before a deadline in CPU time does.
-            is_timeout = 1000 * (time.perf_counter() - start) >= timeout - 1
-            raise DeadlineExceeded if is_timeout else NoAnswerError
+            raise NoAnswerError
         return bool(status == z3.sat)
 
     def value(self, word: Any) -> int:
