@@ -54,7 +54,7 @@ def prove(model, free=None, **build_options):
     free = list(build.model._meta.parameters()) if free is None else free
     return prove_parameterized(
         build, selection.goals, selection.candidates, free, ProofOptions(query_time=10), Deadline()
-    )
+    ).validated()
 
 
 def check_again(model, budget=INDUCTION_BUDGET, interrupted=lambda: False, grow=None):

@@ -54,7 +54,7 @@ def proved(model, names, query_time=120):
         numbers(model),
         ProofOptions(query_time=query_time),
         Deadline(),
-    )
+    ).validated()
     assert not outcome.unsupported, outcome.unsupported
     assert not outcome.dead_actions
     return [result.name for result in outcome.goals]
@@ -172,7 +172,7 @@ def test_unencodable_declaration_is_rejected_with_its_location():
         numbers(model),
         ProofOptions(query_time=1),
         Deadline(0),
-    )
+    ).validated()
     assert not outcome.goals
     assert outcome.unsupported[0].span.source_line().strip().startswith("LeaderEpoch = ")
 

@@ -489,7 +489,7 @@ def test_exactly_the_true_invariants_are_proved(model):
     free = [name for name, one in model._meta.parameters().items() if one.choices is None]
     proof = prove_parameterized(
         ModelBuild(model()), model._meta.model_properties(), (), free, ProofOptions(query_time=1), Deadline()
-    )
+    ).validated()
     assert {goal.name for goal in proof.goals} == claims(model, "true_")
 
 

@@ -30,7 +30,7 @@ def prove_for_any(model, name):
     goal = {prop.name: prop for prop in (*model._meta.model_properties(), *model.lemmas)}[name]
     return prove_parameterized(
         ModelBuild(model()).with_history(), [goal], model._meta.model_lemmas(), SIZES, ProofOptions(), Deadline()
-    )
+    ).validated()
 
 
 @pytest.mark.full

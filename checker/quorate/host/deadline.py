@@ -17,17 +17,16 @@ MIN_SECONDS = 1e-6
 """The time limit of a search that starts after its deadline. A limit must be positive."""
 
 
-_delegated_seconds = 0.0
+class CpuClock:
+    """The CPU time of this process, plus that of the work that it has `delegated` to other processes."""
+
+    delegated = 0.0
+
+    def __call__(self) -> float:
+        return time.process_time() + self.delegated
 
 
-def cpu_seconds() -> float:
-    """Return the CPU time of this process, plus that of the work that other processes have done for it."""
-    return time.process_time() + _delegated_seconds
-
-
-def add_delegated_work(seconds: float) -> None:
-    global _delegated_seconds
-    _delegated_seconds += seconds
+cpu_seconds = CpuClock()
 
 
 class DeadlineExceeded(Exception):  # noqa: N818 - an outcome, not an error

@@ -75,6 +75,7 @@ class Prover:
         self.seconds: dict[int, float] = dict.fromkeys(self.indices, 0.0)
         self.retried_kinds: set[str] = set()
         """The kinds of query that may still be retried at a higher limit."""
+        self.on_failed_query: Callable[[], None] = lambda: None
         self._next_report = time.perf_counter() + REPORT_SECONDS
         numbers = {prop.name: number for number, prop in enumerate(self.properties)}
         self.uses = [{numbers[name] for name in prop.used_names if name in numbers} for prop in self.properties]
@@ -201,6 +202,8 @@ class Prover:
         originals = {self.restrict_to_uses(query): query for query in queries}
         spent: dict[Query, float] = {}
         for query, answer in pool.answers(list(originals), self.stopped):
+            if answer.status != "yes" and query.kind != "trivial":
+                self.on_failed_query()
             if query.is_exact and answer.status != "yes":
                 spent[originals[query]] = answer.seconds
             else:

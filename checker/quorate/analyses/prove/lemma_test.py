@@ -37,8 +37,8 @@ def is_untried(lemma: Property, model: Model) -> bool:
 def find_false_lemmas(build: ModelBuild, lemmas: Sequence[Property], deadline: Deadline) -> Iterator[FailedObligation]:
     """Yield the lemmas that a search of the first reachable states violates, each with a counterexample."""
     reducible = reducible_lemmas(build, lemmas)
-    # Where covering is needed, the exact search finds only the slips in a lemma that has never been proved.
-    searched = [lemma for lemma in lemmas if not reducible or lemma.uses is None]
+    # Covering goes deeper, but the exact search is quicker to find a slip in a lemma that has never been proved.
+    searched = [lemma for lemma in lemmas if lemma not in reducible or lemma.uses is None]
     traces = list(search_exactly(build, searched, MAX_INSTANCE_STATES, deadline))
     remaining = {lemma.name: lemma for lemma in lemmas}
     while True:

@@ -33,7 +33,11 @@ class ProofOptions:
     liveness_time: float = 0.0
     on_progress: Callable[[str], None] = lambda line: None
     tests_lemmas: bool = False
-    """Whether a search tests the written lemmas before the first solver query."""
+    """Whether a search tests the written lemmas once a query has failed."""
+    on_failed_query: Callable[[], None] = lambda: None
+    """Called before an unproved obligation is retried. It may raise an exception to abandon the attempt."""
+    false_lemmas: frozenset[str] = frozenset()
+    """The names of the lemmas that were dropped, because a search has violated them."""
     stops_at_false_lemma: bool = False
     """Whether to skip the proof at one size if a required proof fails without a false lemma, and covering applies."""
     needs_every_goal: bool = False

@@ -12,7 +12,7 @@ from pathlib import Path
 from quorate.analyses.prove.induction import SolverPool
 from quorate.analyses.prove.queries import Query, QueryAnswer, QuerySolver
 from quorate.data.reasons.unproved import NoTimeLeft, QueryTimedOut, SolverDied
-from quorate.host.deadline import add_delegated_work
+from quorate.host.deadline import cpu_seconds
 from quorate.host.supervision import (
     NO_MESSAGE,
     ChildExitedError,
@@ -106,10 +106,10 @@ class SolverProcessPool:
             return
         if message is not NO_MESSAGE:
             worker.query = None
-            add_delegated_work(message.seconds)
+            cpu_seconds.delegated += message.seconds
             yield query, message
         elif worker.child.is_overdue():
-            add_delegated_work(query.seconds)
+            cpu_seconds.delegated += query.seconds
             yield self._kill_worker(worker), QueryAnswer("unknown", 0.0, why=QueryTimedOut())
 
     def _kill_worker(self, worker: _SolverWorker) -> Query:

@@ -93,7 +93,7 @@ def blockers(model):
         ProofOptions(),
         Deadline(0),
         on_blocker=announced.append,
-    )
+    ).validated()
     assert tuple(announced) == result.unsupported
     return [(diagnostic.span.line - FIRST_LINE, diagnostic.hint) for diagnostic in result.unsupported]
 

@@ -47,7 +47,7 @@ def proved(model, free, monkeypatch):
     monkeypatch.setattr(query_solver, "MAX_SECONDS", 1.0)
     result = prover.prove_parameterized(
         ModelBuild(model), model._meta.model_properties(), (), free, ProofOptions(), Deadline()
-    )
+    ).validated()
     assert not result.unsupported
     return {goal.name for goal in result.goals}
 

@@ -24,7 +24,7 @@ def small_resource_limit(monkeypatch):
 def attempt(model, free):
     return prover.prove_parameterized(
         ModelBuild(model), model._meta.model_properties(), (), free, ProofOptions(), Deadline()
-    )
+    ).validated()
 
 
 def group_of(minimum, *, symmetric=True):

@@ -175,7 +175,7 @@ def prove_for_any(model):
         list(model._meta.parameters()),
         ProofOptions(query_time=3),
         Deadline(),
-    )
+    ).validated()
 
 
 @pytest.mark.parametrize("model", [Batches, QueuedBatches, Window])

@@ -24,7 +24,7 @@ def small_resource_limit(monkeypatch):
 def attempt(model):
     return prover.prove_parameterized(
         ModelBuild(model), model._meta.model_properties(), (), ["nodes"], ProofOptions(), Deadline()
-    )
+    ).validated()
 
 
 def proved(model):

@@ -38,7 +38,7 @@ pytestmark = pytest.mark.slow
 def proved(model, free=("servers",), query_time=1):
     result = prove_parameterized(
         ModelBuild(model), model._meta.model_properties(), (), free, ProofOptions(query_time=query_time), Deadline()
-    )
+    ).validated()
     assert not result.unsupported
     return {goal.name for goal in result.goals}
 

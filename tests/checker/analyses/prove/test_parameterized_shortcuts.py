@@ -30,7 +30,7 @@ from quorate.host.deadline import Deadline
 
 
 def prove_for_any(model, goals, free):
-    return prove_parameterized(ModelBuild(model), goals, (), free, ProofOptions(query_time=1), Deadline())
+    return prove_parameterized(ModelBuild(model), goals, (), free, ProofOptions(query_time=1), Deadline()).validated()
 
 
 class Door(Model):

@@ -741,7 +741,7 @@ def test_state_limit_of_one_search_does_not_affect_next(tmp_path):
 
     build = ModelBuild(Up, tmp_path)
     with StateSpaceCache(Up._meta.model_properties()) as spaces:
-        assert spaces.reachable(build, 60.0, 10).first_violated(["small"]) == "small"
-        reachable = spaces.reachable(build, 60.0)
+        assert spaces.reachable(build, Deadline(), 10).first_violated(["small"]) == "small"
+        reachable = spaces.reachable(build, Deadline())
         assert reachable.is_complete
         assert len(reachable.violation_trace("small").steps) == 4

@@ -50,7 +50,7 @@ def attempt(model):
     build = ModelBuild(model).with_history()
     return prover.prove_parameterized(
         build, model._meta.model_properties(), model._meta.model_lemmas(), ["k"], ProofOptions(query_time=2), Deadline()
-    )
+    ).validated()
 
 
 def is_proved_outright(model):

@@ -37,7 +37,7 @@ def test_only_the_true_invariants_are_proved(model, monkeypatch):
     monkeypatch.setattr(query_solver, "MAX_SECONDS", 1.0)
     result = prover.prove_parameterized(
         ModelBuild(model), model._meta.model_properties(), (), FREE[model], ProofOptions(), Deadline()
-    )
+    ).validated()
     assert not result.unsupported
     assert {goal.name for goal in result.goals} == names(model, are_true=True)
 

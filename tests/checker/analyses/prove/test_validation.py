@@ -52,7 +52,7 @@ pytestmark = pytest.mark.never_sampled
 def attempt(model):
     return prover.prove_parameterized(
         ModelBuild(model), model._meta.model_properties(), (), ["nodes"], ProofOptions(query_time=2), Deadline()
-    )
+    ).validated()
 
 
 def validated(model):

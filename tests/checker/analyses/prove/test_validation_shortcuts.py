@@ -132,7 +132,7 @@ def test_validation_rebuilds_all_axioms_of_the_workers_but_not_all_obligations(m
     model = Highest()
     prover.prove_parameterized(
         ModelBuild(model), model._meta.model_properties(), (), ["nodes", "top"], ProofOptions(), Deadline()
-    )
+    ).validated()
     [solver] = solvers
     assert [solver.worker_axioms.goals_to_encode([0], number) for number in range(2)] == [[0], []]
     axiom_count = solver.theory.axiom_count()

@@ -164,5 +164,7 @@ def reusing_answers(
         yield pool
         return
     reusing = ReusingPool(pool, solver, digests, store)
-    yield reusing
-    reusing.save()
+    try:
+        yield reusing
+    finally:
+        reusing.save()
