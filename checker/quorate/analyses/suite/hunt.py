@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import json
+import pickle
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
+from functools import partial
+from typing import TYPE_CHECKING, Any
 
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
 from quorate.analyses.suite.claim import EvidenceKind, rule_of
@@ -20,12 +22,19 @@ from quorate.data.nouns import pluralize
 from quorate.data.results import PropertyResult
 from quorate.data.trace import TEMPORAL_KINDS
 from quorate.data.verdict import Proved
+from quorate.host.cache import NO_RESULTS, ResultStore
 from quorate.host.deadline import Deadline
 from quorate.host.interrupt import forbid_abort
 from quorate.host.optional_step import OptionalStep
 from quorate.language.derived.waivers import without_rules
 from quorate.language.loading.fault_budgets import load_with_faults
+from quorate.language.loading.finder import find_model
+from quorate.language.loading.object_graph import model_entry
 from quorate.language.model import Model
+
+if TYPE_CHECKING:
+    from quorate.analyses.hunt.hunt import HuntResult
+    from quorate.compiler.build import ModelBuild
 
 HUNT_SECONDS = 200.0
 """The CPU time for all hunts of a run. A check's `max_time` lowers it."""
@@ -47,7 +56,9 @@ class BugHunter:
         checks: Sequence[SuiteCheck],
         interrupted: Callable[[], bool],
         on_progress: Callable[[str], None],
+        results: ResultStore = NO_RESULTS,
     ) -> None:
+        self.results = results
         self.searches = [check for check in checks if isinstance(check, SearchCheck) and not check.is_big]
         self.outcomes = outcomes
         self.interrupted = interrupted
@@ -163,33 +174,21 @@ class BugHunter:
         from quorate.analyses.hunt.lassos import hunt_lasso
         from quorate.compiler.build import ModelBuild
 
-        def report(activity: str) -> None:
-            self.on_progress(f"hunting for a bug: {activity}")
-
         model = without_rules(load_with_faults(check.spec, check.faults), check.origin.notes.design_choices)
         unbounded, (point,) = check.expand_parameters(model)
         free = (*free, *unbounded)
         build = ModelBuild(model(**point))
-        deadline = Deadline(min(seconds, check.limits.get("max_time", seconds)), self.interrupted, time.process_time)
-        covers = self._is_only_covered(check)
+        run: partial[HuntResult]
         if liveness:
-            result = hunt_lasso(build, free, liveness, covers=covers, deadline=deadline, on_progress=report)
+            run = partial(hunt_lasso, free=free, properties=liveness)
         else:
             safety = [name for name in self._claimed_properties(check, build.model) if name not in waived]
             if waived and not safety:
                 return None
-            searched = self._searched_values(start)
             starts = self._covered_values(check) if start.is_lost_proof else []
-            result = hunt(
-                build,
-                free,
-                searched,
-                properties=safety,
-                covers=covers,
-                starts=starts,
-                deadline=deadline,
-                on_progress=report,
-            )
+            run = partial(hunt, free=free, searched=self._searched_values(start), properties=safety, starts=starts)
+        run = partial(run, covers=self._is_only_covered(check))
+        result = self._run_or_reuse(run, check, build, min(seconds, check.limits.get("max_time", seconds)))
         self.seconds_left -= result.seconds
         if result.violation is None:
             instances = pluralize(result.instances, "configuration")
@@ -214,6 +213,22 @@ class BugHunter:
             seconds=result.violation.seconds.total,
             check_to_add=format_check(search),
         )
+
+    def _run_or_reuse(
+        self, run: partial[HuntResult], check: SuiteCheck, build: ModelBuild, seconds: float
+    ) -> HuntResult:
+        """Hunt for `seconds`, unless the same hunt in the same model has found nothing before."""
+        # An update changes which fingerprints a check computes, but not what a hunt searches.
+        subject = repr(replace(check, origin=replace(check.origin, older_versions=())))
+        entry = model_entry(self.results, find_model(check.spec), "hunt", subject, repr(run.keywords), seconds)
+        if (stored := entry.read()) is not None:
+            earlier: HuntResult = pickle.loads(stored)
+            return earlier
+        deadline = Deadline(seconds, self.interrupted, time.process_time)
+        result = run(build, deadline=deadline, on_progress=lambda line: self.on_progress(f"hunting for a bug: {line}"))
+        if result.violation is None and not self.interrupted():
+            entry.write(pickle.dumps(result))
+        return result
 
     def _is_only_covered(self, check: SuiteCheck) -> bool:
         """Return True if the suite searches a model only by covering, presumably because no exact search finishes."""

@@ -23,6 +23,7 @@ from quorate.analyses.suite.shipped import resolve_suite
 from quorate.analyses.suite.stages import SuiteObserver as SuiteObserver
 from quorate.analyses.suite.stages import SuiteRun, describe_changed_files
 from quorate.data.errors import LoadError, NothingCheckedError, UsageError
+from quorate.host.cache import open_results
 from quorate.host.interrupt import DeferredInterrupt, stop_signal
 from quorate.host.processes import default_workers
 from quorate.language.loading.snapshot import SourceSnapshot
@@ -77,8 +78,9 @@ def run_suite(
     base_records = {suite.path: previous.base_records(suite) for suite in suites}
     checks = [baselines.with_needed_claims(check, base_records[check.origin.suite]) for check in checks]
     with snapshot.copy().in_use(), stop_signal(interrupted) as stop:
-        run = SuiteRun(baselines, previous, snapshot, observer, stop, workers or default_workers())
-        outcomes = run.run_checks(checks, fresh=fresh, fail_fast=fail_fast)
+        results = open_results((check.origin.suite for check in checks), is_fresh=fresh)
+        run = SuiteRun(baselines, previous, snapshot, observer, stop, workers or default_workers(), results)
+        outcomes = run.run_checks(checks, fail_fast=fail_fast)
         outcomes = run.follow_up(outcomes, accepts_losses=update is True)
         result = run.judge(outcomes, len(checks), is_filtered=bool(patterns), update=update)
         result = run.explain(result, outcomes, with_changes=explain_changes, with_vacuity=not patterns)

@@ -18,7 +18,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.outgrown_bounds import BoundAdviser
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.analyses.suite.result import SuiteResult
-from quorate.analyses.suite.reuse.outcomes import OutcomeCache, result_folder
+from quorate.analyses.suite.reuse.outcomes import OutcomeCache
 from quorate.analyses.suite.review import SuiteBaselines
 from quorate.analyses.suite.scheduler import likely_failures_first, run_checks, skipped_outcome
 from quorate.analyses.suite.vacuity import find_vacuous_invariants
@@ -65,14 +65,15 @@ class SuiteRun:
     observer: SuiteObserver
     stop_signal: Callable[[], bool]
     workers: int
+    results: ResultStore
     notes: list[str] = field(default_factory=list)
     cut_short: list[str] = field(default_factory=list)
     is_stopping: bool = False
     failed_hunt: str = ""
 
-    def run_checks(self, checks: Sequence[SuiteCheck], *, fresh: bool, fail_fast: bool) -> tuple[CheckOutcome, ...]:
+    def run_checks(self, checks: Sequence[SuiteCheck], *, fail_fast: bool) -> tuple[CheckOutcome, ...]:
         """Run the checks, and return their outcomes in suite order."""
-        cache = OutcomeCache(ResultStore(result_folder(checks), is_fresh=fresh))
+        cache = OutcomeCache(self.results)
         ordered = likely_failures_first(checks, cache.failed_last_time(checks), self.baselines.recorded_steps)
         by_name = {}
         self.observer.on_start(checks)
@@ -100,7 +101,7 @@ class SuiteRun:
             outcomes = adviser.advise(outcomes)
         outcomes += tuple(map(self._point_at_edit, adviser.bugs))
         checks = [check for suite in self.baselines.suites for check in suite.checks]
-        hunter = BugHunter(outcomes, checks, self.interrupted, self.observer.on_hunt)
+        hunter = BugHunter(outcomes, checks, self.interrupted, self.observer.on_hunt, self.results)
         with self._step("the hunt for a bug"):
             outcomes += tuple(map(self._point_at_edit, hunter.find_bugs()))
             edits = list(find_edited_models(self.baselines.examined))

@@ -31,6 +31,7 @@ from types import (
 from typing import Any
 
 from quorate.data.errors import Span
+from quorate.host.cache import CacheEntry, ResultStore
 from quorate.host.digest import digest
 from quorate.host.frozen_dict import frozendict
 from quorate.host.question import UndescribableError
@@ -64,6 +65,19 @@ def loaded_model_digest(model: type) -> str:
     graph = ObjectGraph(model)
     sources = [(path, _without_comments(tuple(linecache.getlines(path)))) for path in sorted(graph.files)]
     return digest(graph.digest + ascii(sources))
+
+
+def model_entry(store: ResultStore, model: type, kind: str, *question: object) -> CacheEntry:
+    """Return the entry for a question about a loaded model. It is always a miss if the model is undescribable."""
+    described = None if store.folder is None else store.once(_digest_if_describable, model)
+    return CacheEntry(None) if described is None else store.entry(kind, *question, described)
+
+
+def _digest_if_describable(model: type) -> str | None:
+    try:
+        return loaded_model_digest(model)
+    except UndescribableError:
+        return None
 
 
 class ObjectGraph:

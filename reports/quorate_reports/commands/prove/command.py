@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import quorate
 from quorate.analyses.prove.defaults import free_parameters
+from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, ParameterError, UsageError, did_you_mean
 from quorate.data.obligations import EarlyCounterexample
 from quorate.data.proof_results import ProofResult, SkippedProperty
@@ -19,6 +20,7 @@ from quorate.data.results import CheckResult, FoundLemma
 from quorate.data.trace import Trace
 from quorate.data.verdict import Violated
 from quorate.execution.trace_files.trace_model_lookup import trace_source
+from quorate.host.cache import open_results
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import find_invariant, split_spec
 from quorate.language.loading.parameter_sweeps import parse_parameters, split_unbounded_params
@@ -123,6 +125,7 @@ class ProveOptions:
     save_queries: Path | None = option(
         "--save-queries", "Write the solver queries to this folder, as SMT-LIB.", metavar="DIR", type=Path, rerun=False
     )
+    fresh: bool = option("--fresh", "Reuse no result of an earlier run.", default=False, rerun=False)
     workers: str | None = option(
         "--workers",
         "Number of solver processes.  [default: one per CPU]",
@@ -209,9 +212,12 @@ class ProveCommand:
     # -- modes
 
     def _run_induction(self, instance: Model, reproduce: str) -> int:
+        # A reused answer has no query to save.
+        is_fresh = self.options.fresh or self.options.save_queries is not None
+        results = open_results([Path(split_spec(self.options.model)[0])], is_fresh=is_fresh)
         result: ProofResult = self._run_with_progress(
             quorate.prove,
-            self.given,
+            ModelBuild(self.given, results=results),
             properties=self.options.invariants or None,
             lemmas=self._selected_lemmas(instance),
             without=self.options.without,
@@ -274,7 +280,7 @@ class ProveCommand:
         self._save_lemmas(instance, search.lemmas)
         return lemma_search_exit_code(search)
 
-    def _run_with_progress(self, engine: Callable[..., Any], instance: Model, **options: Any) -> Any:
+    def _run_with_progress(self, engine: Callable[..., Any], instance: Model | ModelBuild, **options: Any) -> Any:
         """Call `engine`, showing its progress on a live line unless `--quiet` is set."""
         show = None if self.options.quiet else self._show_progress
         try:

@@ -13,6 +13,7 @@ from quorate.data.errors import BUG_REPORT_HINT, InternalError, LoadError
 from quorate.host.deadline import Deadline
 from quorate.language.history.effects import reads_history
 from quorate.language.inspection.size_parameters import size_parameters
+from quorate.language.loading.object_graph import model_entry
 from quorate.language.model import Model
 from quorate.search.exploration import Exploration
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
@@ -115,6 +116,10 @@ def cross_check_proof(
     build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: Deadline
 ) -> None:
     """Raise InternalError if a search violates a property that was `proved` for all values of `bounds`."""
+    question = tuple(bounds), tuple(proved), build.model._meta.parameter_values
+    passed = model_entry(build.results, type(build.model), "cross-check", *question)
+    if passed.read() is not None:
+        return
     violation = find_contradicting_instance(build, bounds, proved, spaces, deadline)
     if violation is not None:
         small, name = violation
@@ -122,3 +127,5 @@ def cross_check_proof(
         raise InternalError(
             f"z3 proved {name} for all values of {sizes}, but {small.model} violates it", hint=BUG_REPORT_HINT
         )
+    if not deadline.is_over():
+        passed.write(b"passed")

@@ -3,33 +3,19 @@
 from __future__ import annotations
 
 import io
-import os
 import pickle
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from pathlib import Path
 
 from quorate.analyses.suite.checks import SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import Exit, LabeledSpan, QuorateError, Span
 from quorate.data.results import CheckResult, PropertyResults
 from quorate.data.verdict import Violated
-from quorate.host.cache import CacheEntry, ResultStore, default_cache_dir
-from quorate.host.question import UndescribableError
+from quorate.host.cache import CacheEntry, ResultStore
 from quorate.language.loading.finder import find_model
-from quorate.language.loading.object_graph import loaded_model_digest
+from quorate.language.loading.object_graph import model_entry
 from quorate.smt.cache_key import z3_version
-
-
-def result_folder(checks: Iterable[SuiteCheck]) -> Path | None:
-    """Return the cache folder, or None if it is inside a project, where a commit could forge results."""
-    cache = default_cache_dir().resolve()
-    home = Path(os.path.expanduser("~")).resolve()  # noqa: PTH111 - `Path.home` raises if there is none
-    for folder in {check.origin.suite.resolve().parent for check in checks}:
-        project = next((parent for parent in (folder, *folder.parents) if (parent / ".git").exists()), folder)
-        if any(cache.is_relative_to(root) and not home.is_relative_to(root) for root in (folder, project)):
-            return None
-    return cache
 
 
 class OutcomeCache:
@@ -51,8 +37,9 @@ class OutcomeCache:
 
     def entry(self, check: SuiteCheck, model: type) -> CacheEntry:
         """Return the entry of a check, whose `model` is given without injected faults."""
-        digest = self.store.once(_model_digest, model) if self._applies_to(check) else None
-        return CacheEntry(None) if digest is None else self.store.entry("outcome", z3_version(), repr(check), digest)
+        if not check.expects_to_hold:
+            return CacheEntry(None)
+        return model_entry(self.store, model, "outcome", z3_version(), repr(check))
 
     def _applies_to(self, check: SuiteCheck) -> bool:
         return self.store.folder is not None and check.expects_to_hold
@@ -70,13 +57,6 @@ class OutcomeCache:
 
     def _failures_entry(self, checks: Sequence[SuiteCheck]) -> CacheEntry:
         return self.store.entry("failures", {str(check.origin.suite.resolve()) for check in checks})
-
-
-def _model_digest(model: type) -> str | None:
-    try:
-        return loaded_model_digest(model)
-    except UndescribableError:
-        return None
 
 
 def is_reusable(outcome: CheckOutcome) -> bool:
