@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -42,6 +42,8 @@ class ProofOptions:
     """Whether to skip the proof at one size if a required proof fails without a false lemma, and covering applies."""
     needs_every_goal: bool = False
     """Whether to discard a parameterized proof of only some goals, which saves its validation."""
+    searched: Collection[str] = ()
+    """The properties that the caller searches at the given values, which the cross-check then leaves to it."""
     suggests_assumption: bool = True
 
 

@@ -194,6 +194,8 @@ class ProofCheck(PropertyCheck):
 
     fixed_defaults: tuple[str, ...] = ()
     """Further `-p` values that hold the proof at the model's defaults. They are not part of the name."""
+    searched: tuple[str, ...] = field(default=(), compare=False)
+    """The properties that a search of the same run must show at the proof's own instance."""
 
     @property
     def command(self) -> str:

@@ -218,8 +218,8 @@ class BugHunter:
         self, run: partial[HuntResult], check: SuiteCheck, build: ModelBuild, seconds: float
     ) -> HuntResult:
         """Hunt for `seconds`, unless the same hunt in the same model has found nothing before."""
-        # An update changes which fingerprints a check computes, but not what a hunt searches.
-        subject = repr(replace(check, origin=replace(check.origin, older_versions=())))
+        instance = build.model._meta.parameter_values
+        subject = repr((check.faults, check.origin.notes.design_choices, instance))
         entry = model_entry(self.results, find_model(check.spec), "hunt", subject, repr(run.keywords), seconds)
         if (stored := entry.read()) is not None:
             earlier: HuntResult = pickle.loads(stored)

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from quorate.analyses.suite.checks import ReplayCheck, SuiteCheck
+from quorate.analyses.suite.checks import ProofCheck, ReplayCheck, SearchCheck, SuiteCheck
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.config_schema import format_parameter
 from quorate.analyses.suite.design_choices import validate_design_choices
@@ -71,6 +72,23 @@ def disambiguate_names(checks: Sequence[SuiteCheck]) -> list[SuiteCheck]:
                 check = result[index]
                 result[index] = replace(check, name_suffix=check.name_suffix + suffixer(check, number))
     return result
+
+
+def with_searched_properties(check: SuiteCheck, selected: Sequence[SuiteCheck]) -> SuiteCheck:
+    """Tell a proof which properties the `selected` searches must show at its instance. The run fails if one of them
+    does not finish, so they can stand in for that part of the proof's cross-check."""
+    if not isinstance(check, ProofCheck):
+        return check
+    searches = [other for other in selected if isinstance(other, SearchCheck) and other.expects_to_hold]
+    names: set[str] = set()
+    # Running the checks will report an error.
+    with suppress(QuorateError):
+        meta = check.load_instance()._meta
+        for search in searches:
+            is_same_model = (search.spec, search.faults) == (check.spec, check.faults)
+            if is_same_model and search.load_instance()._meta.parameter_values == meta.parameter_values:
+                names.update(search.properties or (prop.name for prop in meta.model_properties()))
+    return replace(check, searched=tuple(sorted(names)))
 
 
 def validate_highlights(checks: Sequence[SuiteCheck]) -> None:

@@ -48,6 +48,7 @@ def run_proof(
             workers=workers,
             on_progress=on_progress,
             interrupted=interrupted,
+            searched=check.searched,
             # A false lemma is already an unexpected result, unless the check expects a failure.
             stops_at_false_lemma=fail_fast and check.verdict in (None, "proved"),
         )

@@ -14,7 +14,7 @@ from quorate.analyses.suite.claims.comparison import newly_big_checks
 from quorate.analyses.suite.config import Suite, find_suite, read_suite
 from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.outcome import CheckOutcome
-from quorate.analyses.suite.preparation import prepare_suite
+from quorate.analyses.suite.preparation import prepare_suite, with_searched_properties
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.analyses.suite.result import SuiteResult
 from quorate.analyses.suite.review import SuiteBaselines
@@ -78,6 +78,7 @@ def run_suite(
     base_records = {suite.path: previous.base_records(suite) for suite in suites}
     checks = [baselines.with_needed_claims(check, base_records[check.origin.suite]) for check in checks]
     with snapshot.copy().in_use(), stop_signal(interrupted) as stop:
+        checks = [with_searched_properties(check, checks) for check in checks]
         results = open_results((check.origin.suite for check in checks), is_fresh=fresh)
         run = SuiteRun(baselines, previous, snapshot, observer, stop, workers or default_workers(), results)
         outcomes = run.run_checks(checks, fail_fast=fail_fast)

@@ -6,15 +6,17 @@ import os
 import sys
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
+from pathlib import Path
 
 from rich.console import Console
 from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from quorate.analyses.suite.checks import SuiteCheck
+from quorate.analyses.suite.checks import ProofCheck, SearchCheck, SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.data.nouns import pluralize
@@ -30,6 +32,8 @@ MAX_FAILED_ROWS = 8
 MAX_PASSED_ROWS = 4
 REFRESHES_PER_SECOND = 5
 MAX_SILENT_SECONDS = 10.0
+MIN_SECONDS_FOR_EARLY_ANSWER = 3.0
+"""A shorter run gives only its final answer."""
 
 
 class SuiteProgress(SuiteObserver):
@@ -47,6 +51,7 @@ class SuiteProgress(SuiteObserver):
         self.failures = failures
         self.table: SuiteProgressTable | None = None
         self.status: StatusLine | None = None
+        self._searches = _EarlyAnswers(())
         self._owner = os.getpid(), threading.get_ident()
 
     def on_start(self, checks: Sequence[SuiteCheck]) -> None:
@@ -54,17 +59,25 @@ class SuiteProgress(SuiteObserver):
             self.failures.reserve_folders(checks)
         if not self.quiet:
             self.table = SuiteProgressTable(self.page, len(checks), verbose=self.verbose)
+            self._searches = _EarlyAnswers(checks)
 
     def on_progress(self, name: str, progress: Progress | str | None) -> None:
         if self.table is not None:
             self.table.on_progress(name, progress)
 
     def on_tick(self) -> None:
-        if self.table is not None and self.table.is_due and self._owner == (os.getpid(), threading.get_ident()):
+        if self.table is None or self._owner != (os.getpid(), threading.get_ident()):
+            return
+        if self._searches.lines and self.table.clock() - self.table.start_time > MIN_SECONDS_FOR_EARLY_ANSWER:
+            with self.table.paused():
+                for line in self._searches.take():
+                    self.page.line(printable(line), wraps=False)
+        if self.table.is_due:
             self.close()
             self.table.write_activity()
 
     def on_finished(self, outcome: CheckOutcome) -> None:
+        self._searches.record(outcome)
         if self.table is not None:
             self.table.on_finished(outcome, is_reported=self.failures is not None)
         if self.failures is not None and outcome.problems:
@@ -83,6 +96,37 @@ class SuiteProgress(SuiteObserver):
     def close(self) -> None:
         if self.status is not None:
             self.status.clear()
+
+
+class _EarlyAnswers:
+    """The `lines` that say that all searches of a suite hold, for the suites whose proofs have not ended."""
+
+    def __init__(self, checks: Sequence[SuiteCheck]) -> None:
+        self.lines: dict[Path, str] = {}
+        self._has_several_suites = len({check.origin.suite for check in checks}) > 1
+        expected = [check for check in checks if check.expects_to_hold]
+        self._searches = Counter(check.origin.suite for check in expected if isinstance(check, SearchCheck))
+        self._open_proofs = Counter(check.origin.suite for check in expected if isinstance(check, ProofCheck))
+        self._passed = Counter[Path]()
+
+    def record(self, outcome: CheckOutcome) -> None:
+        check, suite = outcome.check, outcome.check.origin.suite
+        if not check.expects_to_hold:
+            return
+        if isinstance(check, ProofCheck):
+            self._open_proofs[suite] -= 1
+        elif isinstance(check, SearchCheck) and not outcome.problems and not outcome.departures:
+            self._passed[suite] += 1
+            if (count := self._passed[suite]) == self._searches[suite]:
+                name = suite if check.origin.has_baseline else suite.stem
+                news = "the search holds" if count == 1 else f"all {count} searches hold"
+                self.lines[suite] = f"{name}: {news}" if self._has_several_suites else news
+        if not self._open_proofs[suite]:
+            self.lines.pop(suite, None)
+
+    def take(self) -> list[str]:
+        lines, self.lines = self.lines, {}
+        return [f"{line}; other checks continue" for line in lines.values()]
 
 
 class SuiteProgressTable:

@@ -88,16 +88,25 @@ def _passes_interpreted_search(model: Model, names: Collection[str], interrupted
 
 
 def find_contradicting_instance(
-    build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: Deadline
+    build: ModelBuild,
+    bounds: Sequence[str],
+    proved: Collection[str],
+    spaces: StateSpaceCache,
+    deadline: Deadline,
+    searched: Collection[str] = (),
 ) -> tuple[ModelBuild, str] | None:
-    """Return an instance that violates one of the properties, and that property's name, or None."""
+    """Return an instance that violates one of the properties, and that property's name, or None.
+
+    The given instance is left out for the properties that are already `searched` there.
+    """
     if not reads_history(type(build.model), [function for prop in spaces.properties for function in prop.functions]):
         # History variables would only multiply the states.
         build = build.without_history()
     if (small := find_small_violation(build, bounds, proved, spaces, deadline)) is not None:
         return small
     # Most of the smallest instances have one node. The model's own values were chosen to exercise the protocol.
-    if deadline.is_over():
+    proved = [name for name in proved if name not in searched]
+    if not proved or deadline.is_over():
         return None
     if _passes_interpreted_search(build.model, proved, deadline.interrupted):
         return None
@@ -113,14 +122,19 @@ def find_contradicting_instance(
 
 
 def cross_check_proof(
-    build: ModelBuild, bounds: Sequence[str], proved: Collection[str], spaces: StateSpaceCache, deadline: Deadline
+    build: ModelBuild,
+    bounds: Sequence[str],
+    proved: Collection[str],
+    spaces: StateSpaceCache,
+    deadline: Deadline,
+    searched: Collection[str] = (),
 ) -> None:
     """Raise InternalError if a search violates a property that was `proved` for all values of `bounds`."""
-    question = tuple(bounds), tuple(proved), build.model._meta.parameter_values
+    question = tuple(bounds), tuple(proved), tuple(searched), build.model._meta.parameter_values
     passed = model_entry(build.results, type(build.model), "cross-check", *question)
     if passed.read() is not None:
         return
-    violation = find_contradicting_instance(build, bounds, proved, spaces, deadline)
+    violation = find_contradicting_instance(build, bounds, proved, spaces, deadline, searched)
     if violation is not None:
         small, name = violation
         sizes = " and ".join(bounds)
