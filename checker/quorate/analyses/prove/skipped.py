@@ -29,6 +29,9 @@ from quorate.search.verdicts import find_unexplored_send
 
 MAX_COVERING_WORK = 20_000_000
 """The work after which covering leaves a property undecided: about ten seconds."""
+MAX_SKIPPED_DEPTH = 10_000
+"""The depth at which the exact search leaves a property undecided. A level costs as much as dozens of states, so a
+limit on states does not bound the work on an unbounded counter."""
 
 
 def search_skipped(result: ProofResult, build: ModelBuild, deadline: Deadline) -> list[PropertyResult]:
@@ -82,6 +85,7 @@ def _search(build: ModelBuild, names: Sequence[str], deadline: Deadline, max_sta
         with suppress(UsageError), CoverRun(build, selected, options, MAX_COVERING_WORK) as covering:
             if not isinstance((covered := covering.result()).verdict, Inconclusive):
                 return covered
+    options = replace(options, limits=replace(limits, max_depth=MAX_SKIPPED_DEPTH))
     with Exploration(build, selected, options, may_interpret=True) as run:
         return flag_initial_witnesses(run.result(), build.model, selected)
 

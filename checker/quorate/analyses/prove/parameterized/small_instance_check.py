@@ -15,6 +15,7 @@ from quorate.host.deadline import Deadline
 from quorate.language.history.effects import reads_history
 from quorate.language.inspection.size_parameters import size_parameters
 from quorate.language.model import Model
+from quorate.language.types import node_types
 from quorate.search.exploration import Exploration
 from quorate.search.interpreted_search import InterpretedSearch, TooManyStatesError
 from quorate.search.limits import Limits, default_memory_limit
@@ -98,6 +99,9 @@ def find_contradicting_instance(
         build = build.without_history()
     if (small := find_small_violation(build, bounds, proved, spaces, deadline)) is not None:
         return small
+    if not bounds and not node_types(build.model._meta.types.values()):
+        # The only instance has been searched, and symmetry reduction cannot take a second search further.
+        return None
     # Most of the smallest instances have one node. The model's own values were chosen to exercise the protocol.
     remaining = None if deadline.expires_at is None else deadline.seconds_left
     if deadline.is_over():
