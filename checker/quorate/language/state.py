@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import operator
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -53,10 +54,9 @@ class State(Mapping[str, Any]):
         return all(left == right for kind, left, right in triples if not is_unobservable_counter(kind))
 
     def __getitem__(self, name: str) -> Any:
-        for variable, value in zip(self._types, self._values, strict=True):
-            if variable == name:
-                return value
-        raise KeyError(name)
+        if name not in self._types:
+            raise KeyError(name)
+        return self._values[operator.indexOf(self._types, name)]
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("__") or name not in self._types:

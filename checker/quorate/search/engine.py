@@ -157,9 +157,13 @@ class SearchEngine(ABC):
         initial_count = len(self.initial) + sum(self.dropped)
         return SearchStats([0] * actions, [0] * actions, [], self.dropped, initial=initial_count)
 
+    @property
+    def deadline(self) -> Deadline:
+        return Deadline(self.limits.time_left(time.perf_counter() - self.start_time), self.interrupted)
+
     def is_over(self) -> bool:
         """Return True after the time limit or Ctrl-C."""
-        return Deadline(self.limits.time_left(time.perf_counter() - self.start_time), self.interrupted).is_over()
+        return self.deadline.is_over()
 
     def check_time_and_memory(self) -> None:
         """Enforce the limits that one block of wide states could exceed many times over."""

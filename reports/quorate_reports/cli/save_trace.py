@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import UsageError
-from quorate.data.trace import Source, Trace
+from quorate.data.trace import LONG_RUN, Source, Trace
 from quorate.execution.trace_files.trace_file import sanitize_file_name, trace_file_stem, trace_to_json
 from quorate.execution.trace_model import model_for_trace
 from quorate.host.optional_step import OptionalStep
@@ -22,7 +22,8 @@ if TYPE_CHECKING:
 
 DEFAULT_OUT_FOLDER = "quorate-out"
 MAX_MESSAGES_IN_GRAPH = 100
-"""A trace that sends more gets no state graph, for which CPython would deliver each message in each state."""
+"""A trace that sends more gets no state graph, for which CPython would deliver each message in each state. Neither
+does a long run, since CPython would also try each action in each state."""
 REPORT_SUFFIXES, REPORT_PREFIXES = (".html", ".htm", ".svg"), (b"<!doctype html", b"<svg", b"<?xml")
 
 
@@ -89,7 +90,8 @@ def _render_trace_files(
     graph = None
     # Without a budget of its own, the graph would take the files of the later traces with it.
     with StepBudget():
-        if model is not None and sum(len(step.sent) for step in trace.steps) <= MAX_MESSAGES_IN_GRAPH:
+        messages = sum(len(step.sent) for step in trace.steps)
+        if model is not None and messages <= MAX_MESSAGES_IN_GRAPH and len(trace.steps) <= LONG_RUN:
             graph = failure_graph(model_for_trace(model(**dict(trace.parameters)), trace), trace)
     if graph is not None:
         yield ".dot", trace_graph_to_dot(trace, graph).encode(errors="backslashreplace")

@@ -330,10 +330,10 @@ class LaneState:
         shared = [name for name in self._variables if name not in self._per_node]
         lanes = list[TrackedVariable]()
         wanted = [name for name in (*self._requested, *self._read) if name in shared]
+        deciding = [sum(map(self._decides, self._variables[name].leaves())) for name in wanted]
         for position, name in enumerate(wanted, 1):
             # Leave room for the other side of the failing comparison.
-            later = (leaf for other in wanted[position:] for leaf in self._variables[other].leaves())
-            reserved = sum(map(self._decides, later))
+            reserved = sum(deciding[position:])
             lanes += self._variable_lanes(name, MAX_VARIABLE_LANES - len(lanes) - reserved)
         skipped = {*self._requested, *self._read, *self._timers()}
         others = [leaf for name in shared if name not in skipped for leaf in self._variables[name].leaves()]
