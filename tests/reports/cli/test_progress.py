@@ -4,7 +4,7 @@ import io
 
 import pytest
 
-from quorate.data.results import Progress
+from quorate.data.results import Progress, ProofNotice
 from quorate_reports.cli.progress import ERASE_LINE, LIVE_INTERVAL, PLAIN_INTERVAL, ProgressLine, StatusLine
 
 
@@ -68,3 +68,28 @@ def test_live_line_overwrites_only_on_terminal(monkeypatch):
         line.show("two, which is long")
         line.clear()
         assert stream.getvalue() == shown
+
+
+def test_a_log_gets_each_stage_once_and_its_counters_ever_more_rarely():
+    stream, clock = io.StringIO(), Clock()
+    line = StatusLine(stream, width=80, clock=clock)
+    for second in range(50):
+        clock.now = second
+        line.show(f"obligation {second} of 50: goal{second}")
+    for text in ("proving p1", "proving p2", "proving p1", ProofNotice("false after 1"), ProofNotice("false after 2")):
+        line.show(text)
+    assert stream.getvalue().splitlines() == [
+        *(f"obligation {second} of 50: goal{second}" for second in (0, 5, 10, 20, 40)),
+        *("proving p1", "proving p2", "false after 1", "false after 2"),
+    ]
+
+
+def test_a_stage_without_progress_reports_stays_visible():
+    stream, clock = io.StringIO(), Clock()
+    poll = StatusLine(stream, width=80, clock=clock).with_heartbeat(lambda: clock.now >= 1_000)
+    lines_at = []
+    while not poll():
+        if stream.getvalue().count("still running") > len(lines_at):
+            lines_at.append(clock.now)
+        clock.now += 1
+    assert lines_at == [10, 25, 55, 115, 235, 475, 780]

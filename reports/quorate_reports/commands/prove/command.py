@@ -277,8 +277,11 @@ class ProveCommand:
     def _run_with_progress(self, engine: Callable[..., Any], instance: Model, **options: Any) -> Any:
         """Call `engine`, showing its progress on a live line unless `--quiet` is set."""
         show = None if self.options.quiet else self._show_progress
+        interrupted = self.interrupted
+        if interrupted is not None and not self.options.quiet:
+            interrupted = self.status.with_heartbeat(interrupted)
         try:
-            return engine(instance, on_progress=show, interrupted=self.interrupted, **options)
+            return engine(instance, on_progress=show, interrupted=interrupted, **options)
         finally:
             self.status.clear()
 

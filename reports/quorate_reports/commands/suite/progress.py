@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import os
 import sys
-import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
@@ -19,7 +17,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.data.nouns import pluralize
 from quorate.data.results import Progress, ProofNotice
-from quorate_reports.cli.progress import StatusLine
+from quorate_reports.cli.progress import NewsFilter, StatusLine, topic_of
 from quorate_reports.commands.suite.table import outcome_mark, outcome_style
 from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.text.console import DIM, TextPage
@@ -47,7 +45,6 @@ class SuiteProgress(SuiteObserver):
         self.failures = failures
         self.table: SuiteProgressTable | None = None
         self.status: StatusLine | None = None
-        self._owner = os.getpid(), threading.get_ident()
 
     def on_start(self, checks: Sequence[SuiteCheck]) -> None:
         if self.failures is not None:
@@ -60,9 +57,8 @@ class SuiteProgress(SuiteObserver):
             self.table.on_progress(name, progress)
 
     def on_tick(self) -> None:
-        if self.table is not None and self.table.is_due and self._owner == (os.getpid(), threading.get_ident()):
-            self.close()
-            self.table.write_activity()
+        if self.table is not None and self.table.is_due and self.table.news.is_in_owner:
+            self.table.write_activity(before=self.close)
 
     def on_finished(self, outcome: CheckOutcome) -> None:
         if self.table is not None:
@@ -98,7 +94,7 @@ class SuiteProgressTable:
         self.page, self.total, self.clock = page, total, clock
         self.verbose = verbose
         self.start_time = clock()
-        self.last_line_time = self.start_time
+        self.news = NewsFilter(clock)
         self.running: dict[str, tuple[float, Progress | str | None]] = {}
         self.passed: list[CheckOutcome] = []
         self.failed: list[CheckOutcome] = []
@@ -123,7 +119,8 @@ class SuiteProgressTable:
     def on_progress(self, name: str, progress: Progress | str | None) -> None:
         """Record a check's progress, which is None when the check has just started."""
         start, _ = self.running.get(name, (self.clock(), None))
-        self.running[name] = (start, progress)
+        # A notice gets a line of its own, which the list of running checks must not repeat.
+        self.running[name] = (start, None if isinstance(progress, ProofNotice) else progress)
         if isinstance(progress, ProofNotice):
             with self.paused():
                 self.page.line(printable(f"{name}: {progress}"), wraps=False)
@@ -131,13 +128,15 @@ class SuiteProgressTable:
     @property
     def is_due(self) -> bool:
         """True if nothing has been shown for a long time."""
-        return self.live is None and self.clock() - self.last_line_time > MAX_SILENT_SECONDS
+        return self.live is None and self.clock() - self.news.last_line_time > MAX_SILENT_SECONDS
 
-    def write_activity(self) -> None:
-        self.last_line_time = self.clock()
-        running = [
-            f"{name} ({status})" if isinstance(status, str) else name for name, (_, status) in self.running.items()
-        ]
+    def write_activity(self, before: Callable[[], None] = lambda: None) -> None:
+        """List the running checks if that is news, or if a sign of life is due. Call `before` ahead of the line."""
+        stages = {name: status if isinstance(status, str) else "" for name, (_, status) in self.running.items()}
+        if not self.news.admits(frozenset((name, topic_of(stage)) for name, stage in stages.items())):
+            return
+        before()
+        running = [f"{name} ({stage})" if stage else name for name, stage in stages.items()]
         activity = f"running {', '.join(running)}" if running else "analyzing the results"
         self.page.line(printable(f"{self._heading()}: {activity}"), wraps=False)
 
@@ -147,7 +146,7 @@ class SuiteProgressTable:
         was_live = self.live is not None
         self.clear()
         yield
-        self.last_line_time = self.clock()
+        self.news.last_line_time = self.clock()
         if was_live:
             self._start_live()
 
@@ -156,7 +155,7 @@ class SuiteProgressTable:
         self.running.pop(outcome.check.label, None)
         (self.failed if outcome.problems else self.passed).append(outcome)
         if self.live is None and (self.verbose or (outcome.problems and not is_reported)):
-            self.last_line_time = self.clock()
+            self.news.last_line_time = self.clock()
             summary = (
                 f"{outcome_mark(outcome)} {outcome.check.label} ({outcome.label}, {format_duration(outcome.seconds)})"
             )
@@ -166,7 +165,7 @@ class SuiteProgressTable:
         if self.live is not None:
             self.live.stop()
             self.live = None
-            self.last_line_time = self.clock()
+            self.news.last_line_time = self.clock()
 
     def _heading(self) -> str:
         failures = f", {len(self.failed)} not as expected" if self.failed else ""

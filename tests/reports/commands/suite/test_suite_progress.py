@@ -86,6 +86,20 @@ def test_non_terminal_gets_one_line_per_finished_check():
     assert "1 not as expected: ✗ second" in second
 
 
+def test_a_log_repeats_the_running_checks_ever_more_rarely(clock):
+    stream = io.StringIO()
+    table = SuiteProgressTable(page_on(stream, is_terminal=False), 2, verbose=False, clock=clock)
+    lines_at = []
+    for second in range(1, 150):
+        clock.times["now"] += 1
+        table.on_progress("proof", f"obligation {second} of 500" if second < 100 else "inferring lemmas")
+        if table.is_due:
+            table.write_activity()
+        if stream.getvalue().count("\n") > len(lines_at):
+            lines_at.append(second)
+    assert lines_at == [11, 22, 44, 88, 100]
+
+
 @pytest.mark.slow_after_first
 @pytest.mark.parametrize("workers", [1, 2])
 def test_check_start_is_reported_before_its_outcome(workers):
