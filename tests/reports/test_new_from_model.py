@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from quorate.data.errors import Exit
+from quorate_reports.commands.new import model_suite
 
 MODEL = """\
 from room_rules import has_room
@@ -82,3 +83,30 @@ def test_a_size_that_only_covering_reaches_uses_it(quorate, monkeypatch):
     assert quorate("new", "mine", "--like", "notes.py").code == 0
     tables = Path("mine/quorate.toml").read_text().split("[[check]]")[1:]
     assert ['strategy = "cover"' in table for table in tables] == [False, False, True]
+
+
+@pytest.mark.parametrize("limit", ["MAX_TRIAL_SECONDS", "MAX_TRIAL_BYTES"])
+def test_a_default_size_beyond_the_budget_gets_a_suite_without_a_baseline(new, monkeypatch, limit):
+    monkeypatch.setattr(model_suite, limit, 0)
+    outcome = new("not m.inside")
+    assert outcome.code == Exit.INCONCLUSIVE
+    assert "quorate test --update" in outcome.err
+    assert check_names() == ["default size"]
+    assert not Path("mine/quorate.lock").exists()
+
+
+@pytest.mark.slow
+def test_a_trial_that_exceeds_its_share_is_left_out_and_the_next_one_runs(new, monkeypatch):
+    used = [0.0]
+
+    def endless_proof(*_, interrupted, **__):
+        while not interrupted():
+            used[0] += 1
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(model_suite.UsageMeter, "cpu_seconds", lambda _: used[0])
+    monkeypatch.setattr("quorate.prove", endless_proof)
+    outcome = new("not m.inside")
+    assert (outcome.code, used[0]) == (Exit.HOLDS, model_suite.MAX_TRIAL_SECONDS / 2)
+    assert "trying Guest=3" in outcome.err
+    assert check_names() == ["default size", "Guest=3"]

@@ -151,6 +151,34 @@ def cpu_stopwatch(pid: int) -> Callable[[], float]:
     return elapsed
 
 
+class UsageMeter:
+    """The CPU time and the memory of this process and its descendants, sampled at most ten times a second."""
+
+    SAMPLE_SECONDS = 0.1
+
+    def __init__(self) -> None:
+        self._pid = os.getpid()
+        self._next_sample = 0.0
+        self._cpu_times: dict[int, float] = {}
+        """The latest sample of each process, including those that have exited."""
+        self.memory_bytes = 0
+        """The resident memory at the latest sample."""
+
+    def cpu_seconds(self) -> float:
+        """Take a sample if one is due, and return the total CPU time."""
+        if time.monotonic() >= self._next_sample:
+            import psutil
+
+            self._next_sample = time.monotonic() + self.SAMPLE_SECONDS
+            pids = [self._pid]
+            with suppress(OSError, psutil.Error):
+                pids += (child.pid for child in psutil.Process(self._pid).children(recursive=True))
+            # A new dict, because another thread may be summing the old one.
+            self._cpu_times = self._cpu_times | {pid: used for pid in pids if (used := cpu_time(pid))}
+            self.memory_bytes = sum(map(resident_memory, pids))
+        return sum(self._cpu_times.values())
+
+
 def resident_memory(pid: int) -> int:
     """Return the resident bytes of a process, or 0 if they are unavailable."""
     import psutil

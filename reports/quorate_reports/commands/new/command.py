@@ -25,7 +25,7 @@ class NewOptions:
 
     A copy (quorate new mine --like raft-paper) is a folder with the model, its properties, a suite and its baseline.
     After an edit, `quorate test` in that folder verifies it again. For your own model (--like lock.py), the suite has
-    searches at nearby sizes, and the proof if it passes.
+    the proof and the searches at nearby sizes that pass within a minute of CPU time and 2 GB.
     """
 
     file: Path = argument("PATH", "The Python file for a starter (jobs.py), or the folder for a protocol.", type=Path)
@@ -102,15 +102,20 @@ def _suite_for_model(
     folder: Path, spec: str, page: TextPage, errors: TextPage, interrupted: Callable[[], bool] | None
 ) -> int:
     """Copy the user's model into a folder, with a suite and its baseline."""
+    from quorate_reports.cli.progress import ProgressLine
     from quorate_reports.commands.new.model_suite import SuiteDraft
 
     _require_new_folder(folder, spec)
-    draft = SuiteDraft(spec, lambda line: errors.line(("note: ", WARN), line, wraps=False), interrupted)
+    status = ProgressLine(sys.stderr, width=errors.width)
+    draft = SuiteDraft(spec, lambda line: errors.line(("note: ", WARN), line, wraps=False), status, interrupted)
     errors.line(f"Trying searches and a proof of {draft.model.__name__}", wraps=False)
     files = draft.files()
     # The checks take long enough for something else to have filled the folder.
     _require_new_folder(folder, spec)
     _write_folder(folder, files)
+    if draft.is_too_large:
+        _note_missing_baseline(folder, "the default size needs more time or memory", errors)
+        return Exit.INCONCLUSIVE
     code = _record_baseline(folder, errors, interrupted)
     if code == Exit.HOLDS:
         _list_copy(folder, spec, files, draft.copied_spec, page)
@@ -153,9 +158,13 @@ def _record_baseline(folder: Path, errors: TextPage, interrupted: Callable[[], b
     with closing(SuiteProgress(errors, verbose=False)) as progress:
         code = run_suite(folder / "quorate.toml", update=True, interrupted=interrupted, observer=progress).exit_code
     if code != Exit.HOLDS:
-        errors.line(("note: ", WARN), f"the checks did not finish, so {folder} has no baseline yet", wraps=False)
-        errors.line(f"help: {shell.with_working_dir(str(folder), 'quorate test --update')}", indent=2, wraps=False)
+        _note_missing_baseline(folder, "the checks did not finish", errors)
     return code
+
+
+def _note_missing_baseline(folder: Path, reason: str, errors: TextPage) -> None:
+    errors.line(("note: ", WARN), f"{reason}, so {folder} has no baseline yet", wraps=False)
+    errors.line(f"help: {shell.with_working_dir(str(folder), 'quorate test --update')}", indent=2, wraps=False)
 
 
 def _write_folder(folder: Path, files: Mapping[PurePosixPath, str | bytes]) -> None:
