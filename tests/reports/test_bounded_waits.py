@@ -60,7 +60,7 @@ def test_the_time_limit_counts_the_replay_of_a_long_counterexample(monkeypatch):
     result = check(Sender, max_time=3_600)
     assert result.exit_code == 12
     assert result.recheck.is_cut_short
-    first, last = (result.trace.steps[number].state["net"]["#set"][0] for number in (1, -1))
+    first, last = (result.trace.steps[number].state["net"]["#set"][0] for number in (2, -1))
     assert first is last
 
 
