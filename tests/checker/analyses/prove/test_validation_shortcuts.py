@@ -61,6 +61,18 @@ def test_equal_values_get_the_rows_of_their_own_instance_and_state():
             assert terms.structure.tables == {leaf.term.data: {(low,): True, (low + 1,): True}}
 
 
+def test_a_set_inside_a_map_is_compared_at_the_probes_of_each_sample():
+    model = Election()
+    terms = ProofTerms(solver_for(model))
+    terms.set_instance(model)
+    [state] = model.initial_states()
+    view = terms.before[list(state).index("votes")]
+    nodes = list(state.votes)
+    for probed in (nodes[:1], nodes):
+        scalars = terms.structure.expected_scalars(view, state.votes, lambda kind, probed=probed: probed)
+        assert len(scalars) == len(nodes) * len(probed)
+
+
 def test_a_claim_is_not_confused_with_a_released_one():
     """z3 reuses the ids of released terms."""
     params = solver_for(Window(), ["low"]).theory.params
@@ -95,6 +107,22 @@ def test_the_solver_compares_each_part_although_the_whole_step_is_right(wrong_pa
     solver.parts(0)[wrong_part].step.after[wrong_part] = z3.IntVal(0)
     with pytest.raises(EncodingMismatch):
         validated(solver, Relay())
+
+
+class Stairs(Cluster):
+    height = Int(0, 9, init=0)
+
+    @action()
+    def climb(self):
+        self.height += 1
+        checkpoint()
+        self.height += 1
+        checkpoint()
+        self.height += 1
+
+
+def test_parts_with_the_same_terms_are_compared_between_their_own_states():
+    assert validated(solver_for(Stairs()), Stairs()).coverage().undecided == ()
 
 
 # -- the axioms of workers
