@@ -84,45 +84,39 @@ def test_a_claim_is_not_confused_with_a_released_one():
 # -- steps with checkpoints
 
 
-class Relay(Cluster):
-    first = Int(0, Cluster.top, init=0)
-    second = Int(0, Cluster.top, init=0)
-
-    @action(value=Cluster.Term)
-    def pass_on(self, value):
-        self.first = value
-        checkpoint()
-        self.second = self.first
-
-
-@pytest.mark.parametrize("wrong_part", [None, 0, 1])
-def test_the_solver_compares_each_part_although_the_whole_step_is_right(wrong_part, monkeypatch):
-    monkeypatch.setattr(rounds.SamplingRounds, "run", lambda *_: None)
-    monkeypatch.setattr(validate._SubjectValidator, "_walk", lambda *_: None)
-    monkeypatch.setattr(validate.PythonComparison, "compare_outcome", lambda *_: True)
-    solver = solver_for(Relay())
-    if wrong_part is None:
-        assert validated(solver, Relay()).coverage().undecided == ()
-        return
-    solver.parts(0)[wrong_part].step.after[wrong_part] = z3.IntVal(0)
-    with pytest.raises(EncodingMismatch):
-        validated(solver, Relay())
-
-
 class Stairs(Cluster):
+    """The first and the last part have the same terms, but lie between different states."""
+
     height = Int(0, 9, init=0)
 
     @action()
     def climb(self):
         self.height += 1
         checkpoint()
-        self.height += 1
+        self.height += 2
         checkpoint()
         self.height += 1
 
 
-def test_parts_with_the_same_terms_are_compared_between_their_own_states():
+@pytest.fixture
+def only_the_solver(monkeypatch):
+    monkeypatch.setattr(rounds.SamplingRounds, "run", lambda *_: None)
+    monkeypatch.setattr(validate._SubjectValidator, "_walk", lambda *_: None)
+    monkeypatch.setattr(validate.PythonComparison, "compare_outcome", lambda *_: True)
+
+
+@pytest.mark.usefixtures("only_the_solver")
+def test_the_solver_accepts_correct_parts():
     assert validated(solver_for(Stairs()), Stairs()).coverage().undecided == ()
+
+
+@pytest.mark.usefixtures("only_the_solver")
+@pytest.mark.parametrize("wrong_part", [0, 1])
+def test_the_solver_compares_each_part_although_the_whole_step_is_right(wrong_part):
+    solver = solver_for(Stairs())
+    solver.parts(0)[wrong_part].step.after[0] = z3.IntVal(0)
+    with pytest.raises(EncodingMismatch):
+        validated(solver, Stairs())
 
 
 # -- the axioms of workers
