@@ -61,6 +61,18 @@ def test_equal_values_get_the_rows_of_their_own_instance_and_state():
             assert terms.structure.tables == {leaf.term.data: {(low,): True, (low + 1,): True}}
 
 
+def test_a_set_inside_a_map_is_compared_at_the_probes_of_each_sample():
+    model = Election()
+    terms = ProofTerms(solver_for(model))
+    terms.set_instance(model)
+    [state] = model.initial_states()
+    view = terms.before[list(state).index("votes")]
+    nodes = list(state.votes)
+    for probed in (nodes[:1], nodes):
+        scalars = terms.structure.expected_scalars(view, state.votes, lambda kind, probed=probed: probed)
+        assert len(scalars) == len(nodes) * len(probed)
+
+
 def test_a_claim_is_not_confused_with_a_released_one():
     """z3 reuses the ids of released terms."""
     params = solver_for(Window(), ["low"]).theory.params
@@ -72,29 +84,39 @@ def test_a_claim_is_not_confused_with_a_released_one():
 # -- steps with checkpoints
 
 
-class Relay(Cluster):
-    first = Int(0, Cluster.top, init=0)
-    second = Int(0, Cluster.top, init=0)
+class Stairs(Cluster):
+    """The first and the last part have the same terms, but lie between different states."""
 
-    @action(value=Cluster.Term)
-    def pass_on(self, value):
-        self.first = value
+    height = Int(0, 9, init=0)
+
+    @action()
+    def climb(self):
+        self.height += 1
         checkpoint()
-        self.second = self.first
+        self.height += 2
+        checkpoint()
+        self.height += 1
 
 
-@pytest.mark.parametrize("wrong_part", [None, 0, 1])
-def test_the_solver_compares_each_part_although_the_whole_step_is_right(wrong_part, monkeypatch):
+@pytest.fixture
+def only_the_solver(monkeypatch):
     monkeypatch.setattr(rounds.SamplingRounds, "run", lambda *_: None)
     monkeypatch.setattr(validate._SubjectValidator, "_walk", lambda *_: None)
     monkeypatch.setattr(validate.PythonComparison, "compare_outcome", lambda *_: True)
-    solver = solver_for(Relay())
-    if wrong_part is None:
-        assert validated(solver, Relay()).coverage().undecided == ()
-        return
-    solver.parts(0)[wrong_part].step.after[wrong_part] = z3.IntVal(0)
+
+
+@pytest.mark.usefixtures("only_the_solver")
+def test_the_solver_accepts_correct_parts():
+    assert validated(solver_for(Stairs()), Stairs()).coverage().undecided == ()
+
+
+@pytest.mark.usefixtures("only_the_solver")
+@pytest.mark.parametrize("wrong_part", [0, 1])
+def test_the_solver_compares_each_part_although_the_whole_step_is_right(wrong_part):
+    solver = solver_for(Stairs())
+    solver.parts(0)[wrong_part].step.after[0] = z3.IntVal(0)
     with pytest.raises(EncodingMismatch):
-        validated(solver, Relay())
+        validated(solver, Stairs())
 
 
 # -- the axioms of workers
