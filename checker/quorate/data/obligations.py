@@ -93,7 +93,14 @@ class IncompleteUses:
 
 
 class EarlyCounterexample(str):
-    """A progress message with the `trace` on which the written lemmas fail, sent before inference starts."""
+    """A progress message with the `trace` on which the written lemmas fail, sent before a long wait."""
 
-    __slots__ = ("trace",)
+    __slots__ = ("precedes_inference", "trace")
     trace: Trace
+    precedes_inference: bool
+
+    @classmethod
+    def of(cls, text: str, trace: Trace, *, precedes_inference: bool = False) -> EarlyCounterexample:
+        message = cls(text)
+        message.trace, message.precedes_inference = trace, precedes_inference
+        return message

@@ -167,9 +167,8 @@ class ProofCompletion:
         if traces:
             trace = traces[0]
             kind = "counterexample to induction" if trace.kind == "induction" else "counterexample"
-            message = EarlyCounterexample(f"not proved yet: {trace.property} has a {kind}")
-            message.trace = trace
-            self.options.on_progress(message)
+            text = f"not proved yet: {trace.property} has a {kind}"
+            self.options.on_progress(EarlyCounterexample.of(text, trace, precedes_inference=True))
 
     def _earlier_failure(self) -> CacheEntry:
         """Return the entry that exists if inference has failed with these hypotheses.

@@ -298,7 +298,8 @@ class ProveCommand:
             self.errors.blank()
             write_trace(self.errors, progress.trace)
             self.errors.blank()
-            self.errors.line("Trying to infer the missing lemmas; `--no-infer` skips this.")
+            if progress.precedes_inference:
+                self.errors.line("Trying to infer the missing lemmas; `--no-infer` skips this.")
         else:
             self.status.show(f"depth {progress}" if isinstance(progress, int) else progress)
 

@@ -18,11 +18,13 @@ from quorate.analyses.suite.checks import ProofCheck, SearchCheck, SuiteCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.data.nouns import pluralize
+from quorate.data.obligations import EarlyCounterexample
 from quorate.data.results import Progress, ProofNotice
 from quorate_reports.cli.progress import NewsFilter, StatusLine, topic_of
 from quorate_reports.commands.suite.table import outcome_mark, outcome_style
 from quorate_reports.commands.suite.text import SuiteTextWriter
 from quorate_reports.text.console import DIM, TextPage
+from quorate_reports.text.trace import write_trace
 from quorate_reports.text.values import printable
 from quorate_reports.text.wording import format_duration, format_rate
 
@@ -163,11 +165,17 @@ class SuiteProgressTable:
     def on_progress(self, name: str, progress: Progress | str | None) -> None:
         """Record a check's progress, which is None when the check has just started."""
         start, _ = self.running.get(name, (self.clock(), None))
-        # A notice gets a line of its own, which the list of running checks must not repeat.
-        self.running[name] = (start, None if isinstance(progress, ProofNotice) else progress)
-        if isinstance(progress, ProofNotice):
+        is_false_lemma = isinstance(progress, EarlyCounterexample) and not progress.precedes_inference
+        is_finding = is_false_lemma or isinstance(progress, ProofNotice)
+        # A finding gets a line of its own, which the list of running checks must not repeat.
+        self.running[name] = (start, None if is_finding else progress)
+        if is_finding:
             with self.paused():
                 self.page.line(printable(f"{name}: {progress}"), wraps=False)
+                if isinstance(progress, EarlyCounterexample):
+                    self.page.blank()
+                    write_trace(self.page, progress.trace)
+                    self.page.blank()
 
     @property
     def is_due(self) -> bool:
