@@ -11,7 +11,7 @@ from quorate.search.cover.joins.dead_messages import DeadMessages
 from quorate.search.cover.joins.frontier import INNER, OUTER, KeyFrontier
 from quorate.search.cover.joins.keys import JoinKey, KeyEdge, KeyStore
 from quorate.search.cover.joins.mail import Mail
-from quorate.search.cover.joins.probes import JoinStep, Prober, StepEffect
+from quorate.search.cover.joins.probes import JoinStep, LinkEffect, Prober
 from quorate.search.cover.joins.queue_sets import QueueSet, queues_at
 from quorate.search.cover.joins.successors import NetworkSuccessors
 from quorate.search.cover.joins.view_graph import ViewNode
@@ -26,7 +26,7 @@ class InitialNetwork:
     """An initial state: its local state, and its messages as if a step had sent them."""
 
     state: Words
-    sends: StepEffect
+    sends: LinkEffect
 
 
 @dataclass
@@ -69,7 +69,7 @@ class JoinEngine:
         mails = copy_of(codes, count)
         for index in range(count):
             mails[index] = reinterpret(self.prober.index.of(codes[index]))
-        self.initial.append(InitialNetwork(copy_of(state, self.parts.code.words), StepEffect(0, mails, count, False)))
+        self.initial.append(InitialNetwork(copy_of(state, self.parts.code.words), LinkEffect(0, mails, count, False)))
 
     def run(self, max_stored: int, work: int) -> bool:
         """Continue until there is an alarm, `max_stored` keys, or more `work`. Return True once complete."""
@@ -218,7 +218,7 @@ class JoinEngine:
             if self.offer(step.effect, edge.target, edge.permutation, key) and edge.fails:
                 self.has_alarm = True
 
-    def offer(self, effect: StepEffect, target: JoinKey, permutation: int, source: JoinKey | None) -> bool:
+    def offer(self, effect: LinkEffect, target: JoinKey, permutation: int, source: JoinKey | None) -> bool:
         """Join the network after a step into that of its target. Return False if the capacity prunes the step."""
         self.generated += 1
         effect.is_tried = True

@@ -23,7 +23,7 @@ from quorate.search.cover.joins.view_graph import ViewGraph, ViewNode
 
 
 @dataclass
-class StepEffect:
+class LinkEffect:
     """The messages that an action sends or discards in some step, in order. Each of the `changes` may have the flag
     DISCARD. The coverage words of its sends follow these `count` words.
 
@@ -56,7 +56,7 @@ class JoinStep:
     """A step to the view `target`, which is None if the step fails. `is_linked` is true once that edge is known."""
 
     target: ViewNode | None
-    effect: StepEffect
+    effect: LinkEffect
     following: JoinStep | None
     is_linked: bool = False
 
@@ -87,8 +87,8 @@ class Prober:
     graph: ViewGraph
     index: MailIndex
     pruned: list[int]
-    effects: list[StepEffect] = field(default_factory=list)
-    effect_table: WordTable[StepEffect] = field(default_factory=WordTable)
+    effects: list[LinkEffect] = field(default_factory=list)
+    effect_table: WordTable[LinkEffect] = field(default_factory=WordTable)
     description: list[int] = field(default_factory=list)
     replies: list[int] = field(default_factory=list)
 
@@ -123,7 +123,7 @@ class Prober:
         node.add_probe(mail.number, reinterpret(probe))
         return probe
 
-    def _effect(self, record: Words) -> StepEffect:
+    def _effect(self, record: Words) -> LinkEffect:
         description = self.description
         description.clear()
         description.append(record[ACTION])
@@ -143,7 +143,7 @@ class Prober:
                 self.replies.append(reference)
         item = self.effect_table.item(words_of(description), len(description))
         if item.value is None:
-            item.value = StepEffect(record[ACTION], words_from(item.key(), 1), count, clears)
+            item.value = LinkEffect(record[ACTION], words_from(item.key(), 1), count, clears)
             item.value.never_fits = item.value.exceeds_a_queue()
             self.effects.append(item.value)
         return item.value

@@ -13,7 +13,7 @@ from quorate.search.cover.joins.dead_messages import DeadMessages
 from quorate.search.cover.joins.keys import JoinKey
 from quorate.search.cover.joins.mail import BAG, CLEAR, NO_LINK, QUEUE, SET, Mail, mail_at
 from quorate.search.cover.joins.networks import HAS_COPIES, JoinedNetwork, NetworkJoin
-from quorate.search.cover.joins.probes import StepEffect
+from quorate.search.cover.joins.probes import LinkEffect
 from quorate.search.cover.joins.queue_sets import QueueAlgebra, QueueSet, queues_at
 
 
@@ -95,13 +95,13 @@ class NetworkSuccessors:
             self.received[link] = reinterpret(self.algebra.avoiding(queues, excluded))
         return self.received[link] != 0
 
-    def sends_live(self, effect: StepEffect, key: JoinKey) -> bool:
+    def sends_live(self, effect: LinkEffect, key: JoinKey) -> bool:
         index = 0
         while index < effect.count and not self.dead.keeps(key, mail_at(effect.changes, index)):
             index += 1
         return index < effect.count
 
-    def offer(self, effect: StepEffect, key: JoinKey, permutation: int) -> bool:
+    def offer(self, effect: LinkEffect, key: JoinKey, permutation: int) -> bool:
         """Join the network after a step into that of a key. Return False if the step never has room for its sends."""
         self.count += 1
         self.algebra.parts.code.spend(2 + self.source.count // 8)
@@ -118,7 +118,7 @@ class NetworkSuccessors:
         self.join.finish(self.source)
         return True
 
-    def _change(self, effect: StepEffect, key: JoinKey, permutation: int) -> bool:
+    def _change(self, effect: LinkEffect, key: JoinKey, permutation: int) -> bool:
         copy_into(self.queues, self.received, self.join.links)
         self.sent.clear()
         self.discarded.clear()
