@@ -30,7 +30,7 @@ HEAD_START = 1 * SECOND
 SHARES = {
     "covering": 0.6,
     "covering on the default network": 0.5,
-    "joins": 0.7,
+    "joins": 0.4,
     "a search of a smaller size": 0.3,
     "random walks": 0.12,
     "the partial graph": 0.08,
@@ -42,6 +42,8 @@ JOINS_PER_COVERING = 20
 BOOST = 6
 """The factor on the shares while covering reduces, since the exact search then seldom finishes first. Smaller sizes
 keep their share, which then matters less."""
+JOINS_BOOST = 10
+"""The factor on the share of joins while only they reduce. Covering is faster where it reduces too."""
 COVERING_MEMORY_SHARE = 0.25
 """Beyond this part of the memory, covering waits until the exact search is dropped."""
 LAST_CHANCE = 30 * SECOND
@@ -68,6 +70,7 @@ class Portfolio:
         """True once the exact search has released its memory."""
         self.shared = -self._head_start()
         """The work of which each engine has been granted its share."""
+        self.shared_with_joins = self.shared
 
     def _head_start(self) -> float:
         return HEAD_START
@@ -121,8 +124,10 @@ class Portfolio:
     def _between_blocks(self) -> None:
         search = self.exact.search
         before = self.meter.total
-        is_outrun = any(engine.is_running and engine.is_reducing for engine in self.engines or ())
-        self.shared += (self.meter.read() - before) * (BOOST if is_outrun else 1)
+        work = self.meter.read() - before
+        reducing = {engine.method for engine in self.engines or () if engine.is_running and engine.is_reducing}
+        self.shared += work * (BOOST if reducing - {"joins"} else 1)
+        self.shared_with_joins += work * (JOINS_BOOST if reducing == {"joins"} else 1)
         if self.shared > 0:
             limit = search.limits.max_memory or math.inf
             search.reserved_bytes = 0
@@ -152,6 +157,8 @@ class Portfolio:
         return [engine for engine in self.engines if engine.is_running]
 
     def _granted(self, engine: SideEngine, shared: float) -> float:
+        if engine.method == "joins" and not self.is_alone:
+            shared = self.shared_with_joins
         is_boosted = engine.method != "a search of a smaller size" or self.is_alone
         return SHARES[engine.method] * (shared if is_boosted else self.meter.total - HEAD_START)
 
