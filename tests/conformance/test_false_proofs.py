@@ -8,7 +8,7 @@ import pytest
 from sample_sizes import scaled_range
 from validating import validate_fully
 
-from quorate.analyses.prove.parameterized.prover import ParameterizedProver
+from quorate.analyses.prove.parameterized.houdini import ParameterizedProver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild

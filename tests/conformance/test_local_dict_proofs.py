@@ -3,7 +3,7 @@
 import pytest
 from validating import validate_fully
 
-from quorate.analyses.prove.parameterized.prover import ParameterizedProver
+from quorate.analyses.prove.parameterized.houdini import ParameterizedProver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild

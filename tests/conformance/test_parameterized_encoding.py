@@ -13,7 +13,7 @@ from sample_sizes import scaled
 from validating import validate_fully
 
 from quorate import Int, Map, Message, Model, Network, Node, Param, action, invariant, receive, require
-from quorate.analyses.prove.parameterized.prover import ParameterizedProver
+from quorate.analyses.prove.parameterized.houdini import ParameterizedProver
 from quorate.analyses.prove.parameterized.query_solver import ParameterizedSolver
 from quorate.analyses.prove.workers import InProcessPool
 from quorate.compiler.build import ModelBuild

@@ -144,7 +144,7 @@ class SuiteDraft:
         if not goals:
             return
         # Each further worker would need memory of its own.
-        prove = partial(quorate.prove, self.model, lemma_time=0, diagnosis_time=0, workers=1)
+        prove = partial(quorate.prove, self.model, diagnosis_time=0, workers=1)
         result = self._trial("a proof", 0.5, lambda stop: prove(interrupted=stop, on_progress=self.status.show))
         if result is None or not (result or result.undecided) or not result.unbounded:
             self.report(f"there is no proof for any size yet: {shell.join_command(['quorate', 'prove', self.spec])}")

@@ -98,7 +98,7 @@ class ProveOptions:
     k: str | None = option("--k", "Use k-induction with k up to N.  [default: 1]", metavar="N", group=ENGINE)
     query_time: str | None = option(
         "--query-time",
-        "Time limit for each solver query; a longer one also raises z3's step limit.  [default: 60s]",
+        "CPU time for each solver query; a longer one also raises z3's step limit.  [default: 60s]",
         metavar="TIME",
         group=LIMITS,
     )
