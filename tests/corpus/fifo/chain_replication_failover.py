@@ -11,26 +11,8 @@ successor skips the writes that died with the middle server, and later drops the
 from dataclasses import dataclass, field
 from typing import Annotated
 
-from quorate import (
-    Bound,
-    Int,
-    Map,
-    Message,
-    Model,
-    Network,
-    Node,
-    Param,
-    Party,
-    Seq,
-    Set,
-    Var,
-    action,
-    invariant,
-    reachable,
-    receive,
-    require,
-    within,
-)
+from quorate import Bound, Int, Map, Message, Model, Network, Node, Param, Party, Seq, Set, Var
+from quorate import action, invariant, reachable, receive, require, within
 
 Server = Node(3, symmetric=False)
 max_writes = Bound(3)
@@ -68,9 +50,7 @@ class ChainReplication(Model):
     confirmed = Set(Value, init=set())
     network = Network(
         Write | Reply | Update | Ack | Resume | Config | NewHead,
-        order="fifo",
-        capacity=3,
-        when_full="prune",
+        order="fifo", capacity=3, when_full="prune",
     )
 
     def predecessor(self, s):
@@ -161,7 +141,7 @@ class ChainReplication(Model):
         if successor != old_successor:
             me.handshaking = successor is not None
             if successor is None:  # the new tail completes the pending writes
-                for value in me.history[me.stable :]:
+                for value in me.history[me.stable:]:
                     self.network.send(self.Reply(src=s, dst=self.client, value=value))
                 self.stabilize(s, me.last_seq)
 
@@ -182,7 +162,7 @@ class ChainReplication(Model):
     def update_propagation(self):
         """The history of a live server is a prefix of the history of each live server before it."""
         return all(
-            self.servers[b].history == self.servers[a].history[: len(self.servers[b].history)]
+            self.servers[b].history == self.servers[a].history[:len(self.servers[b].history)]
             for a in Server
             for b in Server
             if a < b and self.servers[a].alive and self.servers[b].alive

@@ -11,23 +11,8 @@ after the balance was recorded can overtake the marker, and is counted twice.
 from dataclasses import dataclass, field
 from typing import Annotated
 
-from quorate import (
-    Bound,
-    Int,
-    Map,
-    Message,
-    Model,
-    Network,
-    Node,
-    Param,
-    Party,
-    action,
-    invariant,
-    reachable,
-    receive,
-    require,
-    within,
-)
+from quorate import Bound, Int, Map, Message, Model, Network, Node, Param, Party
+from quorate import action, invariant, reachable, receive, require, within
 
 BRANCHES = 3
 OPENING_BALANCE = 2

@@ -12,24 +12,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Annotated
 
-from quorate import (
-    Bound,
-    Int,
-    Map,
-    Message,
-    Model,
-    Network,
-    Node,
-    Param,
-    Record,
-    Seq,
-    action,
-    invariant,
-    reachable,
-    receive,
-    require,
-    within,
-)
+from quorate import Bound, Int, Map, Message, Model, Network, Node, Param, Record, Seq
+from quorate import action, invariant, reachable, receive, require, within
 
 processes = Param(3)
 Process = Node(processes, symmetric=False)

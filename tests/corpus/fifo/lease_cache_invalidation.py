@@ -11,24 +11,8 @@ After a slow reply, it trusts its copy for longer than the origin waits.
 from dataclasses import dataclass
 from typing import Annotated
 
-from quorate import (
-    Bool,
-    Bound,
-    Int,
-    Map,
-    Message,
-    Model,
-    Network,
-    Node,
-    Param,
-    Party,
-    action,
-    invariant,
-    reachable,
-    receive,
-    require,
-    within,
-)
+from quorate import Bool, Bound, Int, Map, Message, Model, Network, Node, Param, Party
+from quorate import action, invariant, reachable, receive, require, within
 
 Cache = Node(3)
 lease_term = Param(2, minimum=1)
@@ -69,9 +53,7 @@ class LeasedCache(Model):
 
     network = Network(
         Fetch | Data | Write | WriteDone | Invalidate | Invalidated,
-        order="fifo",
-        capacity=3,
-        when_full="prune",
+        order="fifo", capacity=3, when_full="prune",
     )
 
     def can_serve(self, c):

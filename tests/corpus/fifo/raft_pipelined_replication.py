@@ -12,25 +12,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Annotated
 
-from quorate import (
-    Bool,
-    Bound,
-    Int,
-    Map,
-    Message,
-    Model,
-    Network,
-    Node,
-    Param,
-    Record,
-    Seq,
-    action,
-    invariant,
-    reachable,
-    receive,
-    require,
-    within,
-)
+from quorate import Bool, Bound, Int, Map, Message, Model, Network, Node, Param, Record, Seq
+from quorate import action, invariant, reachable, receive, require, within
 
 servers = Param(3)
 Server = Node(servers)
@@ -70,20 +53,17 @@ class PipelinedRaft(Model):
     RequestVote = Message(src=Server, dst=Server, term=Term, last_index=Index, last_term=Term)
     Vote = Message(src=Server, dst=Server, term=Term, granted=Bool())
     Append = Message(
-        src=Server,
-        dst=Server,
-        term=Term,
-        prev_index=Index,
-        prev_term=Term,
-        entries=Seq(Entry, 1),
-        commit=Index,
+        src=Server, dst=Server, term=Term,
+        prev_index=Index, prev_term=Term, entries=Seq(Entry, 1), commit=Index,
     )
     AppendReply = Message(src=Server, dst=Server, term=Term, success=Bool(), index=Index)
 
     peers = Map(Server, Peer, init=Peer())
     next_index = Map(Server, Map(Server, Int(1, max_log + 1)), init=1)
     match_index = Map(Server, Map(Server, Index), init=0)
-    network = Network(RequestVote | Vote | Append | AppendReply, order="fifo", capacity=3, when_full="prune")
+    network = Network(
+        RequestVote | Vote | Append | AppendReply, order="fifo", capacity=3, when_full="prune"
+    )
 
     def is_majority(self, count):
         return 2 * count > servers
@@ -97,11 +77,9 @@ class PipelinedRaft(Model):
         me.role, me.voted_for, me.votes = Role.CANDIDATE, s, {s}
         for peer in Server:
             if peer != s:
-                self.network.send(
-                    self.RequestVote(
-                        src=s, dst=peer, term=me.term, last_index=len(me.log), last_term=me.term_at(len(me.log))
-                    )
-                )
+                self.network.send(self.RequestVote(
+                    src=s, dst=peer, term=me.term, last_index=len(me.log), last_term=me.term_at(len(me.log))
+                ))
 
     @receive(RequestVote)
     def on_request_vote(self, m):
@@ -140,18 +118,11 @@ class PipelinedRaft(Model):
         me = self.peers[s]
         require(me.role == Role.LEADER and peer != s)
         prev = self.next_index[s][peer] - 1
-        entries = me.log[prev : prev + 1]
-        self.network.send(
-            self.Append(
-                src=s,
-                dst=peer,
-                term=me.term,
-                prev_index=prev,
-                prev_term=me.term_at(prev),
-                entries=entries,
-                commit=me.commit,
-            )
-        )
+        entries = me.log[prev:prev + 1]
+        self.network.send(self.Append(
+            src=s, dst=peer, term=me.term,
+            prev_index=prev, prev_term=me.term_at(prev), entries=entries, commit=me.commit,
+        ))
         self.next_index[s][peer] += len(entries)
 
     def reply(self, m, success, index):
@@ -171,7 +142,7 @@ class PipelinedRaft(Model):
             return
         last = m.prev_index + len(m.entries)
         if m.entries and (last > len(me.log) or me.term_at(last) != m.entries[0].term):
-            del me.log[m.prev_index :]
+            del me.log[m.prev_index:]
             me.log.extend(m.entries)
         me.commit = max(me.commit, min(m.commit, last))
         self.reply(m, True, last)
@@ -204,7 +175,7 @@ class PipelinedRaft(Model):
     def committed_on_a_majority(self):
         """A majority stores every entry that some server considers committed."""
         return all(
-            self.is_majority(sum(q.log[: p.commit] == p.log[: p.commit] for q in self.peers.values()))
+            self.is_majority(sum(q.log[:p.commit] == p.log[:p.commit] for q in self.peers.values()))
             for p in self.peers.values()
         )
 
@@ -212,7 +183,7 @@ class PipelinedRaft(Model):
     def state_machine_safety(self):
         """No two servers commit different entries at one index."""
         return all(
-            p.log[: min(p.commit, q.commit)] == q.log[: min(p.commit, q.commit)]
+            p.log[:min(p.commit, q.commit)] == q.log[:min(p.commit, q.commit)]
             for p in self.peers.values()
             for q in self.peers.values()
         )

@@ -10,27 +10,8 @@ commit has flushed it. After a crash, it presumes that the transaction aborted.
 
 from enum import Enum
 
-from quorate import (
-    Bool,
-    Bound,
-    Int,
-    Map,
-    Message,
-    Model,
-    Network,
-    Node,
-    Param,
-    Party,
-    Record,
-    Seq,
-    Set,
-    action,
-    invariant,
-    reachable,
-    receive,
-    require,
-    within,
-)
+from quorate import Bool, Bound, Int, Map, Message, Model, Network, Node, Param, Party, Record, Seq, Set
+from quorate import action, invariant, reachable, receive, require, within
 
 
 class Stage(Enum):
@@ -73,7 +54,9 @@ class TwoPhaseCommit(Model):
     waiting_for = Map(Txn, Set(Participant), init=set())
 
     crashes = Int(0, max_crashes, init=0)
-    network = Network(Prepare | Vote | Decision | Ack | Inquire, order="fifo", capacity=3, when_full="prune")
+    network = Network(
+        Prepare | Vote | Decision | Ack | Inquire, order="fifo", capacity=3, when_full="prune"
+    )
 
     def tell(self, p, txn, commit):
         self.network.send(self.Decision(src=self.coordinator, dst=p, txn=txn, commit=commit))

@@ -8,24 +8,8 @@ is left in its log from the old view. `same_operations` should catch it.
 from dataclasses import dataclass, field
 from typing import Annotated
 
-from quorate import (
-    Bound,
-    Int,
-    Map,
-    Message,
-    Model,
-    Network,
-    Node,
-    Param,
-    Seq,
-    Set,
-    action,
-    invariant,
-    reachable,
-    receive,
-    require,
-    within,
-)
+from quorate import Bound, Int, Map, Message, Model, Network, Node, Param, Seq, Set
+from quorate import action, invariant, reachable, receive, require, within
 
 REPLICAS = 3
 QUORUM = 2
@@ -65,10 +49,7 @@ class ViewstampedReplication(Model):
     requests = Int(0, max_requests, init=0)
     network = Network(
         Prepare | PrepareOk | Commit | StartViewChange | DoViewChange | StartView,
-        order="fifo",
-        capacity=3,
-        when_full="prune",
-        loss=True,
+        order="fifo", capacity=3, when_full="prune", loss=True,
     )
 
     def primary_of(self, view):
@@ -79,7 +60,7 @@ class ViewstampedReplication(Model):
 
     def execute(self, r, commit):
         me = self.replicas[r]
-        me.executed.extend(me.log[len(me.executed) : commit])
+        me.executed.extend(me.log[len(me.executed):commit])
 
     def accepts(self, m):
         me = self.replicas[m.dst]
@@ -87,9 +68,9 @@ class ViewstampedReplication(Model):
 
     def send_prepare(self, r, backup, op):
         me = self.replicas[r]
-        self.network.send(
-            self.Prepare(src=r, dst=backup, view=me.view, op=op, request=me.log[op - 1], commit=len(me.executed))
-        )
+        self.network.send(self.Prepare(
+            src=r, dst=backup, view=me.view, op=op, request=me.log[op - 1], commit=len(me.executed)
+        ))
 
     @action(r=Replica)
     def client_request(self, r):
@@ -162,16 +143,10 @@ class ViewstampedReplication(Model):
         me.suspecting.add(m.src)
         if len(me.suspecting) >= QUORUM and not me.reported:
             me.reported = True
-            self.network.send(
-                self.DoViewChange(
-                    src=m.dst,
-                    dst=self.primary_of(me.view),
-                    view=me.view,
-                    log=me.log,
-                    last_normal=me.last_normal_view,
-                    commit=len(me.executed),
-                )
-            )
+            self.network.send(self.DoViewChange(
+                src=m.dst, dst=self.primary_of(me.view), view=me.view,
+                log=me.log, last_normal=me.last_normal_view, commit=len(me.executed),
+            ))
 
     @receive(DoViewChange)
     def on_do_view_change(self, m):

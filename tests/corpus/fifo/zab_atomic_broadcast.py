@@ -11,25 +11,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Annotated
 
-from quorate import (
-    Bool,
-    Bound,
-    Int,
-    Map,
-    Message,
-    Model,
-    Network,
-    Node,
-    Param,
-    Record,
-    Seq,
-    action,
-    invariant,
-    reachable,
-    receive,
-    require,
-    within,
-)
+from quorate import Bool, Bound, Int, Map, Message, Model, Network, Node, Param, Record, Seq
+from quorate import action, invariant, reachable, receive, require, within
 
 Server = Node(3)
 max_epoch = Bound(3)
@@ -70,9 +53,7 @@ class Zab(Model):
     peers = Map(Server, Peer, init=Peer())
     network = Network(
         FollowerInfo | NewEpoch | AckEpoch | NewLeader | Propose | Ack | Commit,
-        order="fifo",
-        capacity=4,
-        when_full="prune",
+        order="fifo", capacity=4, when_full="prune",
     )
 
     def is_leading(self, s):
@@ -126,9 +107,9 @@ class Zab(Model):
             return
         fresh = m.epoch > me.accepted_epoch  # a repeated promise does not count for the quorum
         me.accepted_epoch = m.epoch
-        self.network.send(
-            self.AckEpoch(src=m.dst, dst=m.src, fresh=fresh, current_epoch=me.current_epoch, history=me.history)
-        )
+        self.network.send(self.AckEpoch(
+            src=m.dst, dst=m.src, fresh=fresh, current_epoch=me.current_epoch, history=me.history
+        ))
 
     @receive(AckEpoch)
     def on_ack_epoch(self, m):
@@ -149,7 +130,9 @@ class Zab(Model):
 
     def send_history(self, s, follower):
         me = self.peers[s]
-        self.network.send(self.NewLeader(src=s, dst=follower, epoch=me.current_epoch, history=me.history))
+        self.network.send(
+            self.NewLeader(src=s, dst=follower, epoch=me.current_epoch, history=me.history)
+        )
 
     @receive(NewLeader)
     def on_new_leader(self, m):
@@ -191,15 +174,21 @@ class Zab(Model):
 
     def deliver(self, s, length):
         me = self.peers[s]
-        me.delivered.extend(me.history[len(me.delivered) : length])
+        me.delivered.extend(me.history[len(me.delivered):length])
 
     @invariant
     def total_order(self):
         """All servers deliver the same transactions in the same order."""
         return all(
-            x == y for a in Server for b in Server for x, y in zip(self.peers[a].delivered, self.peers[b].delivered)
+            x == y
+            for a in Server
+            for b in Server
+            for x, y in zip(self.peers[a].delivered, self.peers[b].delivered)
         )
 
     @reachable
     def delivers_across_epochs(self):
-        return any(len(p.delivered) >= 2 and p.delivered[0].epoch != p.delivered[1].epoch for p in self.peers.values())
+        return any(
+            len(p.delivered) >= 2 and p.delivered[0].epoch != p.delivered[1].epoch
+            for p in self.peers.values()
+        )

@@ -68,7 +68,8 @@ class CheckOptions:
     strategy: Strategy | None = option(
         "--strategy",
         "exact lists every state. cover stores only the states with the most messages. auto starts as exact, "
-        "and adds covering, joins and random walks to a long search.  [default: auto, unless another option needs exact]",
+        "and adds covering, joins and random walks to a long search.  "
+        "[default: auto, unless another option needs exact]",
         metavar="NAME",
         choices=get_args(Strategy),
         group=ENGINE,
