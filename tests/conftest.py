@@ -85,7 +85,7 @@ def own_results(cache):
     """Keep a suite from reusing the results of another test, which would skip the code under test."""
     with pytest.MonkeyPatch.context() as patch:
         folder = cache / "results" / uuid.uuid4().hex
-        patch.setattr("quorate.analyses.suite.reuse.outcomes.default_cache_dir", lambda: folder)
+        patch.setattr("quorate.host.result_folder.default_cache_dir", lambda: folder)
         yield
 
 

@@ -245,7 +245,7 @@ def test_edit_gets_the_right_answer(edit, run_edited):
 def test_a_warm_run_has_the_right_answer_and_the_results_of_a_fresh_one(edit, run_edited, copy_of, monkeypatch):
     # The cache has the results of the unedited protocol, and of the edits before this one.
     results = copy_of(edit.protocol).parent / "results"
-    monkeypatch.setattr("quorate.analyses.suite.reuse.outcomes.default_cache_dir", lambda: results)
+    monkeypatch.setattr("quorate.host.result_folder.default_cache_dir", lambda: results)
     run_edited(harmless("no edit", edit.protocol, edit.file, {}, same_behavior=True))
     if "undecided" in edit.answers:
         # Whether the hunt finds these bugs in time depends on the machine, and not on the cache.

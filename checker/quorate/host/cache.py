@@ -7,7 +7,7 @@ import json
 import os
 import sys
 import threading
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -100,20 +100,6 @@ class ResultStore:
 
 
 NO_RESULTS = ResultStore()
-
-
-def open_results(sources: Iterable[Path], *, is_fresh: bool) -> ResultStore:
-    """Return the store for results about the files `sources`.
-
-    Nothing is stored if the cache is inside their project, where a commit could forge results.
-    """
-    cache = default_cache_dir().resolve()
-    home = Path(os.path.expanduser("~")).resolve()  # noqa: PTH111 - `Path.home` raises if there is none
-    for folder in {source.resolve().parent for source in sources}:
-        project = next((parent for parent in (folder, *folder.parents) if (parent / ".git").exists()), folder)
-        if any(cache.is_relative_to(root) and not home.is_relative_to(root) for root in (folder, project)):
-            return ResultStore(None, is_fresh)
-    return ResultStore(cache, is_fresh)
 
 
 def _intact_content(path: Path) -> bytes | None:

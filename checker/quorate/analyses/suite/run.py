@@ -23,9 +23,9 @@ from quorate.analyses.suite.shipped import resolve_suite
 from quorate.analyses.suite.stages import SuiteObserver as SuiteObserver
 from quorate.analyses.suite.stages import SuiteRun, describe_changed_files
 from quorate.data.errors import LoadError, NothingCheckedError, UsageError
-from quorate.host.cache import open_results
 from quorate.host.interrupt import DeferredInterrupt, stop_signal
 from quorate.host.processes import default_workers
+from quorate.host.result_folder import open_results
 from quorate.language.loading.snapshot import SourceSnapshot
 from quorate.smt.turns import taking_turns
 

@@ -20,7 +20,7 @@ from quorate.data.results import CheckResult, FoundLemma
 from quorate.data.trace import Trace
 from quorate.data.verdict import Violated
 from quorate.execution.trace_files.trace_model_lookup import trace_source
-from quorate.host.cache import open_results
+from quorate.host.result_folder import open_results
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.finder import find_invariant, split_spec
 from quorate.language.loading.parameter_sweeps import parse_parameters, split_unbounded_params

@@ -197,7 +197,7 @@ def test_an_unchanged_model_is_not_even_compiled(monkeypatch):
 
 
 def test_a_cache_inside_the_project_supplies_no_result(monkeypatch):
-    monkeypatch.setattr("quorate.analyses.suite.reuse.outcomes.default_cache_dir", lambda: Path("cache"))
+    monkeypatch.setattr("quorate.host.result_folder.default_cache_dir", lambda: Path("cache"))
     run()
     assert not any(reused(run()))
 

@@ -1,0 +1,23 @@
+"""The choice of the folder from which suites and proofs reuse results."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+from pathlib import Path
+
+from quorate.host.cache import ResultStore, default_cache_dir
+
+
+def open_results(sources: Iterable[Path], *, is_fresh: bool) -> ResultStore:
+    """Return the store for results about the files `sources`.
+
+    Nothing is stored if the cache is inside their project, where a commit could forge results.
+    """
+    cache = default_cache_dir().resolve()
+    home = Path(os.path.expanduser("~")).resolve()  # noqa: PTH111 - `Path.home` raises if there is none
+    for folder in {source.resolve().parent for source in sources}:
+        project = next((parent for parent in (folder, *folder.parents) if (parent / ".git").exists()), folder)
+        if any(cache.is_relative_to(root) and not home.is_relative_to(root) for root in (folder, project)):
+            return ResultStore(None, is_fresh)
+    return ResultStore(cache, is_fresh)
