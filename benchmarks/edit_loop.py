@@ -1,4 +1,7 @@
-"""The CPU time of `quorate test` in a copy of raft-full after typical edits, with one worker. It needs Linux."""
+"""The CPU time of `quorate test` in a copy of raft-full after typical edits, with one worker. It needs Linux.
+
+With the path of another `quorate` as its argument, it compares six common commands of the two instead.
+"""
 
 from __future__ import annotations
 
@@ -15,6 +18,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from measuring import QUORATE, environment
+from release_ratios import compare
 
 from quorate.data.errors import Exit
 
@@ -140,4 +144,7 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    if len(sys.argv) > 1:
+        compare(Path(sys.argv[1]))
+    else:
+        main()
