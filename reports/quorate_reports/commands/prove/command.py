@@ -116,9 +116,7 @@ class ProveOptions:
         "--max-depth", "With bmc: check runs of up to K states.  [default: 10]", metavar="K", group=LIMITS
     )
     find_lemmas: bool = option("--find-lemmas", "Infer lemmas, ignoring those that the model declares.", default=False)
-    no_infer: bool = option(
-        "--no-infer", "Use only the written lemmas, after testing them on reachable states.", default=False
-    )
+    no_infer: bool = option("--no-infer", "Use only the written lemmas.", default=False)
     save: Path | None = option(
         "--save", "Write the inferred lemmas to this Python file.", metavar="FILE", type=Path, rerun=False
     )

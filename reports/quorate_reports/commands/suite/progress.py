@@ -104,6 +104,9 @@ class _EarlyAnswers:
         self._has_several_suites = len({check.origin.suite for check in checks}) > 1
         expected = [check for check in checks if check.expects_to_hold]
         self._searches = Counter(check.origin.suite for check in expected if isinstance(check, SearchCheck))
+        # A correct model can have a known violation.
+        correct = (check for check in checks if isinstance(check, SearchCheck) and not check.is_broken_variant)
+        self._with_other_verdicts = {check.origin.suite for check in correct if not check.expects_to_hold}
         self._open_proofs = Counter(check.origin.suite for check in expected if isinstance(check, ProofCheck))
         self._passed = Counter[Path]()
 
@@ -118,6 +121,8 @@ class _EarlyAnswers:
             if (count := self._passed[suite]) == self._searches[suite]:
                 name = suite if check.origin.has_baseline else suite.stem
                 news = "the search holds" if count == 1 else f"all {count} searches hold"
+                if suite in self._with_other_verdicts:
+                    news = "the searches that must pass hold"
                 self.lines[suite] = f"{name}: {news}" if self._has_several_suites else news
         if not self._open_proofs[suite]:
             self.lines.pop(suite, None)

@@ -124,6 +124,15 @@ def test_a_false_lemma_hides_no_violation_at_the_given_size(prove):
     assert prove("-p", "last=2").code == Exit.SAFETY
 
 
+@pytest.mark.parametrize("bound", ["Bound(2)", "2"], ids=["any_size", "one_size"])
+@pytest.mark.parametrize("lemmas", ["notes_are_old, first_only", "first_only, notes_are_old"])
+def test_a_false_lemma_that_is_not_needed_loses_no_proof(prove, lemmas, bound):
+    first_only = "@invariant(uses=[])\ndef first_only(m):\n    return all(x.n < 2 and x.n <= m.sent for x in m.net)\n"
+    text = NOTES.replace("class Notes", f"{first_only}\n\nclass Notes").replace("(uses=[notes_are_old])", "")
+    Path("notes.py").write_text(text.replace("[notes_are_old]", f"[{lemmas}]").replace("Bound(2)", bound))
+    assert prove().code == Exit.HOLDS
+
+
 def test_a_second_proof_repeats_nothing_unless_it_is_fresh(prove, spy):
     queries = spy(SolverProcessPool, "answers")
     validations = spy(_SubjectValidator, "validate")

@@ -90,7 +90,7 @@ class ParameterizedProver(Prover):
             answer = UNSUPPORTED_ANSWER
             if not self._needs_lost_lemma:
                 [(_, answer)] = pool.answers([self.restrict_to_uses(query)], self.stopped)
-                self._needs_lost_lemma = answer.status != "yes"
+                self._needs_lost_lemma = answer.status != "yes" and not self.stopped()
             yield query, UNSUPPORTED_ANSWER if self._needs_lost_lemma else answer
 
     def _answer_beyond_uses(self, pool: SolverPool, queries: Sequence[Query]) -> Iterator[tuple[Query, QueryAnswer]]:
