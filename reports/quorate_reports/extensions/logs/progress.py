@@ -24,9 +24,8 @@ class LogProgress:
     def __init__(self, check: LogCheck, errors: TextPage) -> None:
         self.check = check
         self.errors = errors
-        self.status = StatusLine(sys.stderr, width=errors.width)
-        self._interval = LIVE_INTERVAL if self.status.is_live else PLAIN_INTERVAL
-        self._next_update = self._interval
+        self.status = StatusLine(sys.stderr, width=errors.width, clock=lambda: check.watch.seconds)
+        self._next_update = LIVE_INTERVAL if self.status.is_live else PLAIN_INTERVAL
         self._has_noted_engine = False
 
     def __call__(self) -> None:
@@ -36,7 +35,7 @@ class LogProgress:
             self._note_engine()
         if seconds < self._next_update:
             return
-        self._next_update = seconds + self._interval
+        self._next_update = seconds + LIVE_INTERVAL
         reader, line = check.place
         place = f"{reader.unit} {int(line):,}" + (f" of {reader.name}" if len(check.readers) > 1 else "")
         done = "reading" if check.watch.event is None else pluralize(check.watch.event_count, "event")

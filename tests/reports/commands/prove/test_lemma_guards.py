@@ -133,8 +133,9 @@ def test_a_false_lemma_about_messages_is_reported_with_the_others(quorate):
     edit("m.issued[g] or not m.has_code[g]", "m.issued[g] or not m.has_key[g] or m.Ping(g) in m.network")
     report = json.loads(quorate(*PROVE, "--format", "json").out)
     assert [(item["property"], item["finding"]) for item in report["obligations"]] == [
-        ("keys_are_issued", "false"),
+        # The exact search, which tests the lemmas about messages, precedes covering.
         ("codes_are_issued", "false"),
+        ("keys_are_issued", "false"),
     ]
 
 

@@ -174,6 +174,9 @@ def test_fail_fast_hunts_after_a_false_lemma_only_where_covering_applies(
 @pytest.mark.parametrize("parameters", ["", ANY_SIZE], ids=["default", "any"])
 def test_fail_fast_keeps_a_proof_that_does_without_its_false_lemma(quorate, write_workers, parameters):
     write_workers(HANDLER)
+    # The first query about this invariant fails, because it lacks `safe`. That starts the search of the lemmas.
+    asked_first = "\n    @invariant(uses=[])\n    def asked_first(self):\n        return self.done <= self.asked\n"
+    Path("workers.py").write_text(Path("workers.py").read_text() + asked_first)
     Path("quorate.toml").write_text(SUITE.format(verdict="proved") + parameters)
     outcome = quorate("test", "-x", "--workers", 1)
     assert outcome.code == Exit.HOLDS
