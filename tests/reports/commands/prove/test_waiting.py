@@ -167,7 +167,7 @@ def test_a_slow_wall_clock_loses_no_proof(prove, monkeypatch):
 
 def test_a_long_proof_reports_its_findings_early(prove, monkeypatch):
     monkeypatch.setattr(session, "LONG_PROOF_SECONDS", 0.0)
-    assert "the induction passed; confirming its encoding" in prove().err
+    assert "the induction passed for Notes; confirming its encoding" in prove().err
     edit(*FALSE_LEMMA)
     errors = prove().err
     assert "the induction passed" not in errors
