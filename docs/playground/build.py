@@ -57,6 +57,7 @@ LEFT_OUT = (
     *("quorate/analyses/show/", "quorate_reports/diagrams/state_graph/", "quorate_reports/renderer.py"),
     *(f"quorate_reports/html/{name}" for name in ("traces.py", "timeline.py", "static/report.js")),
     *(f"quorate_reports/html/templates/{name}.html" for name in ("report", "single_trace", "suite")),
+    "quorate/analyses/prove/parameterized/validation/parallel.py",
     # Only suites use these.
     *("quorate/execution/divergence/lockstep.py", "quorate/language/derived/waivers.py"),
     *("quorate/host/pool.py", "quorate/language/loading/earlier_texts.py"),

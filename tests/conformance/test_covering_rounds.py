@@ -444,7 +444,7 @@ def test_a_limit_drops_a_finding_that_a_reset_may_have_caused(monkeypatch):
         if space.phase == "turns" and space.cover.engine.log.findings:
             raise StopAtLimit(LimitReached("states", space.state_count))
 
-    monkeypatch.setattr("quorate.search.cover.search.MAX_WORK_PER_POLL", 1)
+    monkeypatch.setattr("quorate.search.cover.local_search.MAX_WORK_PER_POLL", 1)
     monkeypatch.setattr(CoveredSpace, "poll", stop_after_a_finding)
     assert isinstance(check_cover(FailsOnlyIfReset).verdict, Inconclusive)
 
@@ -528,6 +528,8 @@ class NeverAlike(AlikeUntilLater):
 def test_the_walks_notice_a_planted_fault(model, owner, name, fault, monkeypatch):
     assert check_cover(model).exit_code == HOLDS
     monkeypatch.setattr(owner, name, fault)
-    monkeypatch.setattr("quorate.search.cover.search.NativeProgram", lambda entries, _: NativeProgram(entries, None))
+    monkeypatch.setattr(
+        "quorate.search.cover.local_search.NativeProgram", lambda entries, _: NativeProgram(entries, None)
+    )
     with pytest.raises(InternalError, match="disagrees with the unreduced model"):
         check_cover(model)

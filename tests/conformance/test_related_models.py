@@ -386,7 +386,7 @@ def test_no_edit_is_advised_that_a_network_with_a_parameter_rejects(only, load):
     source = counter("duplicates=repeats, capacity=18", "max(self.got[m.dst], m.number)")
     model = load(source.replace("top = Bound(3, minimum=1)", "top = Param(9); repeats = Param(False)"))
     result = check(model, strategy="auto", max_states=2000, **QUICK)
-    assert (methods(result), result.advice.edits, result.advice.finished) == ([DEFAULT_NETWORK], (), ())
+    assert (methods(result), result.advice) == ([DEFAULT_NETWORK], None)
 
 
 def test_a_violation_that_only_a_smaller_size_has_does_not_count(only, load):
