@@ -27,11 +27,14 @@ class Installation:
 
     def __init__(self, program: Path, folder: Path) -> None:
         self.program = program
-        self.folder = folder
+        # A cache inside the project would supply no results.
+        self.caches = folder
+        self.folder = folder / "projects"
+        self.folder.mkdir()
         self.empty_cache()
 
     def empty_cache(self) -> None:
-        self.variables = environment(Path(tempfile.mkdtemp(dir=self.folder))) | {"PYTHONUNBUFFERED": "1"}
+        self.variables = environment(Path(tempfile.mkdtemp(dir=self.caches))) | {"PYTHONUNBUFFERED": "1"}
 
     def start(self, arguments: tuple[str, ...], project: str) -> subprocess.Popen[str]:
         return subprocess.Popen(
