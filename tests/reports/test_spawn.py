@@ -131,8 +131,8 @@ def without_times(data):
 @pytest.mark.parametrize(
     ("text", "command", "expected"),
     [
-        (MUTEX + LEMMA, "prove mutex.py --workers 1", '"proved"'),
-        (MUTEX, "prove mutex.py --workers 1", '"proved"'),
+        (MUTEX + LEMMA, "prove mutex.py --workers 1 --fresh", '"proved"'),
+        (MUTEX, "prove mutex.py --workers 1 --fresh", '"proved"'),
         (ONE_COUNTEREXAMPLE, "prove mutex.py --engine bmc --max-depth 4", '"violated"'),
         (MUTEX + LEMMA + TAUTOLOGY, "check mutex.py --z3-time 60", '"cannot_fail": {'),
         (MUTEX + LEMMA, "mutate mutex.py --at-most 2 --workers 1", '"killed"'),
@@ -155,7 +155,7 @@ def test_command_output_is_same_under_fork_and_spawn(text, command, expected, bo
 @pytest.mark.parametrize(
     ("text", "command", "expected"),
     [
-        (CLASSES, "prove mutex.py --workers 1", '"proved"'),
+        (CLASSES, "prove mutex.py --workers 1 --fresh", '"proved"'),
         (INTERPRETED, "mutate mutex.py --at-most 3 --workers 1", '"killed"'),
     ],
     ids=["prove", "mutate"],

@@ -115,4 +115,5 @@ def test_model_is_compiled_and_searched_at_most_once(command, searches, counted,
     allowed = {call: 2 if is_cached_proof and call[1] is False else 1 for call in calls}
     assert {call: count for call, count in calls.items() if count > allowed[call]} == {}
     assert sum(call[-1] == "searched" for call in calls) == searches
-    assert sum(call[-1] == "tested lemmas" for call in calls) == (1 if command.startswith("prove") else 0)
+    # Only a failed query starts the search of the lemmas.
+    assert sum(call[-1] == "tested lemmas" for call in calls) == (command == "prove tickets.py:Generous")
