@@ -21,12 +21,14 @@ from quorate.execution.divergence.compare import OLD_VIOLATION, OldVersion, with
 from quorate.execution.divergence.needed_steps import is_same_fault
 from quorate.host import git
 from quorate.host.bug_log import SuppressQuorateError
+from quorate.host.cache import CacheEntry, ResultStore
 from quorate.host.input import decode_text
 from quorate.host.optional_step import OptionalStep
 from quorate.host.revision import GitRevision
 from quorate.language.derived.waivers import without_rules
 from quorate.language.loading.finder import find_model, resolve_model_file, split_spec
 from quorate.language.loading.git_revisions import is_project_model, load_old_model
+from quorate.language.loading.object_graph import model_entry
 from quorate.language.loading.snapshot import SourceSnapshot, active_snapshot
 from quorate.language.model import Model, with_history
 
@@ -106,6 +108,14 @@ class PreviousVersions:
     def of(self, check: SuiteCheck) -> OldVersion:
         revision = self.revision(check.origin.suite)
         return OldVersion(f"commit {revision.label}", "before this edit", partial(self._load, check, revision))
+
+    def comparison_entry(self, results: ResultStore, check: SuiteCheck, kind: str, *question: object) -> CacheEntry:
+        """Return the cache entry for a question about both versions of a check's model, which must be loaded."""
+        loaded = active_snapshot() or self.current
+        # These are the files of both versions. An answer may quote their lines, so even a comment matters.
+        files = set(loaded.sources.values()), set(loaded.data.values())
+        commit = self.revision(check.origin.suite).commit
+        return model_entry(results, find_model(check.spec), kind, commit, files, *question)
 
     def is_users_model(self, check: SuiteCheck) -> bool:
         """Return True if a check's model is a file, or a module whose source is in the suite's repository."""

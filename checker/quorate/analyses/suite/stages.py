@@ -93,7 +93,7 @@ class SuiteRun:
         """Compare edited code with its previous version, and search beyond the suite where that may show a bug."""
         # The baseline describes the commit that last changed it. In a shallow clone, `base` may have the same code.
         recorded = self.previous if self.previous.base is None else PreviousVersions(None, self.snapshot)
-        examiner = EditExaminer(list(dict.fromkeys([recorded, self.previous])), self.interrupted)
+        examiner = EditExaminer(list(dict.fromkeys([recorded, self.previous])), self.interrupted, self.results)
         with self._step(PREVIOUS_VERSION_STEP):
             outcomes = self.baselines.with_examined_edits(outcomes, examiner)
         adviser = BoundAdviser(self.workers, self.interrupted, self.observer.on_hunt)

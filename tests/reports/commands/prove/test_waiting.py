@@ -6,6 +6,7 @@ import time
 from pathlib import Path
 
 import pytest
+from git_projects import commit_project
 
 from quorate import run_suite
 from quorate.analyses.prove import prove as stages
@@ -216,3 +217,21 @@ def test_a_hunt_that_found_nothing_is_not_repeated(spy):
     assert [hunts(), hunts(), hunts(fresh=True)] == [True, False, True]
     edit("note.n <= m.sent", "note.n < 1")
     assert hunts()
+
+
+def test_the_same_two_versions_are_compared_once(spy):
+    from quorate.analyses.suite.edits.examiner import _ClassExaminer
+
+    Path("quorate.toml").write_text(SEARCH)
+    run_suite("quorate.toml", workers=1, update=True)
+    commit_project()
+    comparisons = spy(_ClassExaminer, "_examine")
+
+    def compare(**options):
+        comparisons.clear()
+        return run_suite("quorate.toml", workers=1, **options).exit_code, len(comparisons)
+
+    edit("self.sent += 1", "self.sent = min(self.sent + 1, self.last)")
+    assert [compare(), compare(), compare(fresh=True)] == [(Exit.HOLDS, 1), (Exit.HOLDS, 0), (Exit.HOLDS, 1)]
+    edit("self.got <= self.sent", "self.got <= self.sent + 1")
+    assert [compare(), compare()] == [(Exit.VACUOUS, 1), (Exit.VACUOUS, 0)]

@@ -9,6 +9,7 @@ A reduced search has no counts, so its actions are compared in every check, and 
 
 from __future__ import annotations
 
+import pickle
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -34,11 +35,13 @@ from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import LoadError, ParameterError, QuorateError, UsageError
 from quorate.data.proof_scope import ParameterRange
 from quorate.host.bug_log import SuppressQuorateError, log_if_bug
+from quorate.host.cache import NO_RESULTS, ResultStore
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.host.optional_step import OptionalStep
 from quorate.language.inspection.scope_limits import fixed_limits
 from quorate.language.model import Model, with_history
 from quorate.language.properties.base import Property
+from quorate.smt.cache_key import z3_version
 
 if TYPE_CHECKING:
     from quorate.analyses.suite.edits.changed_actions import ChangedActions
@@ -124,9 +127,12 @@ class _RecordedCheck:
 class EditExaminer:
     """An examiner of the checks of a run. It takes the old version from the first of `versions` that has it."""
 
-    def __init__(self, versions: Sequence[PreviousVersions], interrupted: Callable[[], bool]) -> None:
+    def __init__(
+        self, versions: Sequence[PreviousVersions], interrupted: Callable[[], bool], results: ResultStore = NO_RESULTS
+    ) -> None:
         self.versions = versions
         self.interrupted = interrupted
+        self.results = results
         self.notes: list[str] = []
 
     def examine(self, checks: Sequence[tuple[CheckOutcome, CheckRecord | None]]) -> list[EditFindings]:
@@ -145,8 +151,8 @@ class EditExaminer:
             if has_other_code or self._has_edited_files(next(iter(group.values())).outcome.check):
                 errors: list[str] = []
                 with OptionalStep("the comparison failed", errors.append):
-                    examined = _ClassExaminer(list(group.values()), self.versions, deadline).examine()
-                    findings |= zip(group, examined, strict=True)
+                    examiner = _ClassExaminer(list(group.values()), self.versions, deadline)
+                    findings |= zip(group, examiner.examine_or_reuse(self.results), strict=True)
                 findings |= {number: EditFindings(obstacle=error) for number in group for error in errors}
                 self.notes += [] if has_other_code else errors
         return [findings.get(number, NO_FINDINGS) for number in range(len(checks))]
@@ -242,9 +248,22 @@ class _ClassExaminer:
         pair = self.instances(item)
         return _properties_by_name(pair.old), _properties_by_name(pair.new)
 
-    def examine(self) -> list[EditFindings]:
+    def examine_or_reuse(self, results: ResultStore) -> list[EditFindings]:
+        """Return the findings for each check, from the cache if the same two versions were compared before."""
         if self.previous is None:
             return [EditFindings(obstacle=self.obstacle)] * len(self.checks)
+        check = self.checks[0].outcome.check
+        compared = [(item.outcome.check, item.record, claims_record(item.outcome, item.record)) for item in self.checks]
+        entry = self.previous.comparison_entry(results, check, "edits", z3_version(), repr(compared))
+        if (stored := entry.read()) is not None:
+            earlier: list[EditFindings] = pickle.loads(stored)
+            return earlier
+        findings = self._examine()
+        if not self.deadline.is_over():
+            entry.write(pickle.dumps(findings))
+        return findings
+
+    def _examine(self) -> list[EditFindings]:
         renamed = list(filter(self._is_renaming, self.checks))
         others = [item for item in self.ordered if item not in renamed]
         changed = None
