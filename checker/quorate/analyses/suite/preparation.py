@@ -83,11 +83,15 @@ def with_searched_properties(check: SuiteCheck, selected: Sequence[SuiteCheck]) 
     names: set[str] = set()
     # Running the checks will report an error.
     with suppress(QuorateError):
-        meta = check.load_instance()._meta
+        values = check.load_instance()._meta.parameter_values
         for search in searches:
-            is_same_model = (search.spec, search.faults) == (check.spec, check.faults)
-            if is_same_model and search.load_instance()._meta.parameter_values == meta.parameter_values:
-                names.update(search.properties or (prop.name for prop in meta.model_properties()))
+            if (search.spec, search.faults) != (check.spec, check.faults):
+                continue
+            # A search in an included file may waive a rule that the proof has.
+            meta = search.load_instance()._meta
+            if meta.parameter_values == values:
+                declared = {prop.name for prop in meta.model_properties()}
+                names |= declared.intersection(search.properties or declared)
     return replace(check, searched=tuple(sorted(names)))
 
 

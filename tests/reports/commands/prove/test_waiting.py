@@ -192,6 +192,17 @@ def test_only_a_search_of_the_same_instance_stands_in_for_the_cross_check(spy, s
     assert [arguments[-1] for arguments in cross_checks] == [searched]
 
 
+@pytest.mark.parametrize("selection", ["", 'properties = ["safe", "in_order"]\n'], ids=["all", "listed"])
+def test_a_search_does_not_stand_in_for_a_rule_that_it_waives(spy, selection):
+    in_order = "\n    @invariant\n    def in_order(self):\n        return self.sent > 0 or self.got == 0\n"
+    Path("notes.py").write_text(NOTES + in_order)
+    Path("searches.toml").write_text('design_choices = ["in_order"]\nwaived = ["in_order"]\n' + SEARCH + selection)
+    Path("quorate.toml").write_text('include = ["searches.toml"]\n' + PROOF)
+    cross_checks = spy(small_instance_check, "find_contradicting_instance")
+    assert run_suite("quorate.toml", workers=1).exit_code == Exit.HOLDS
+    assert [arguments[-1] for arguments in cross_checks] == [("safe",)]
+
+
 def test_a_suite_says_that_its_searches_hold_before_its_proof_ends(quorate, monkeypatch):
     monkeypatch.setattr(progress, "MIN_SECONDS_FOR_EARLY_ANSWER", 0.0)
     monkeypatch.setattr(session, "LONG_PROOF_SECONDS", 0.0)
