@@ -227,7 +227,10 @@ class BugHunter:
         deadline = Deadline(seconds, self.interrupted, time.process_time)
         result = run(build, deadline=deadline, on_progress=lambda line: self.on_progress(f"hunting for a bug: {line}"))
         if result.violation is None and not self.interrupted():
-            entry.write(pickle.dumps(result))
+            # The value of a parameter may be a member of the user's enum, which pickle cannot find again.
+            covered = tuple(map(_as_texts, result.covered))
+            unfinished = result.unfinished and _as_texts(result.unfinished)
+            entry.write(pickle.dumps(replace(result, covered=covered, unfinished=unfinished)))
         return result
 
     def _is_only_covered(self, check: SuiteCheck) -> bool:
@@ -281,6 +284,10 @@ def _unproved_liveness(lost: CheckOutcome) -> list[str]:
     """Return the names of the unproved temporal properties. Those of a quantified one differ from size to size."""
     names = (rule_of(item.name) for item in _unproved(lost) if item.kind in TEMPORAL_KINDS)
     return [name for name in dict.fromkeys(names) if name not in lost.check.origin.notes.design_choices]
+
+
+def _as_texts(values: Mapping[str, object]) -> dict[str, Any]:
+    return {name: f"{value}" for name, value in values.items()}
 
 
 def _as_text(value: object) -> str:
