@@ -257,8 +257,8 @@ class For:
     """A loop over a snapshot of its domain, taken when the loop starts. `continue` is `Leave(label)`.
 
     Only a model with free parameters has a `site`, at which a proof reports a loop that it cannot encode.
-    `defers_guards` marks a loop of `lowering/deferred_guards.py`, whose order cannot affect the step. Like
-    `Assign.is_multiset`, it only saves an analysis.
+    `defers_guards` marks a loop whose guards have been rewritten, as by `lowering/deferred_guards.py`, and whose order
+    cannot affect the step. Like `Assign.is_multiset`, it only saves an analysis.
     """
 
     slot: int
@@ -384,6 +384,8 @@ class Site:
         return self.is_written and not is_generated_path(self.span.path)
 
 
+LINE = "line"
+"""The kind of site of an empty branch that precedes a statement, so that coverage shows whether it has run."""
 SEND = "send"
 """The kind of site of a `send_marker`."""
 

@@ -132,13 +132,16 @@ def _with_executions(
     revision = previous.revision(check.origin.suite).label
     command = _diff_command(check, revision)
     if _has_example(first):
-        gained = first.changes.gained and with_divergence(
-            first.changes.gained, check.load_instance(), previous.of(check)
-        )
+        example = first.changes.gained or first.changes.lost
+        assert example is not None
+        # Walks may have found it at larger sizes.
+        sizes = {name: str(value) for name, value in example.parameters.items() if type(value) is int}
+        check = replace(check, parameters={**check.parameters, **sizes})
+        gained = first.changes.gained and with_divergence(example, check.load_instance(), previous.of(check))
         lines = (f"since commit {revision}, {first.differences[0]}", *facts)
         return replace(change, lines=lines, gained=gained, lost=first.changes.lost)
     is_partial, _ = search_size(first)
-    if is_partial or not previous.is_users_model(check):
+    if is_partial or (first.changes.differing_actions and facts) or not previous.is_users_model(check):
         return change
     change = replace(change, command=command)
     try:

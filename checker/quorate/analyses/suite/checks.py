@@ -129,6 +129,9 @@ class SuiteCheck:
         """Return the parameters that a proof sets to `any`, and all value combinations of the others."""
         return (), parse_parameters(model, self.assignments).points
 
+    def with_parameter_names(self, names: Mapping[str, str]) -> Self:
+        return replace(self, parameters={names.get(name, name): value for name, value in self.parameters.items()})
+
     def without(self, rules: Iterable[str]) -> Self:
         return replace(self, waived=(*self.waived, *rules))
 
@@ -206,6 +209,11 @@ class ProofCheck(PropertyCheck):
     def assignments(self) -> tuple[str, ...]:
         return (*super().assignments, *self.fixed_defaults)
 
+    def with_parameter_names(self, names: Mapping[str, str]) -> Self:
+        assignments = (assignment.partition("=") for assignment in self.fixed_defaults)
+        fixed = tuple(f"{names.get(name, name)}={value}" for name, _, value in assignments)
+        return replace(super().with_parameter_names(names), fixed_defaults=fixed)
+
     @property
     def infers_lemmas(self) -> bool:
         """False for a proof that is expected to be inconclusive, which claims that the declared lemmas are too weak."""
@@ -268,6 +276,8 @@ class ReplayCheck(SuiteCheck):
     subcommand: ClassVar[str] = "show"
 
     allowed_files: frozenset[Path] = frozenset()
+    new_names: Mapping[str, str] = field(default_factory=dict, compare=False)
+    """The declarations that have been renamed since the trace was saved."""
 
 
 def resolve_spec(folder: Path, model: str) -> str:

@@ -51,6 +51,9 @@ class EvidenceKind(StrEnum):
         return self in (EvidenceKind.PROVED, EvidenceKind.SEARCHED, EvidenceKind.SAMPLED)
 
 
+SCENARIO_EVIDENCE = (EvidenceKind.ALLOWED, EvidenceKind.FORBIDDEN)
+
+
 @dataclass(frozen=True)
 class Fingerprinted:
     """A property or an assumption. `digest` covers its meaning, apart from the names of its state `variables`."""

@@ -32,15 +32,21 @@ class ExaminedCheck:
         """True if the results differ from the baseline, although no action is known to have other steps."""
         return bool(self.outcome.differences) and not self.outcome.changes.differing_actions
 
+    @property
+    def rests_on_counts(self) -> bool:
+        """True if only the counts of this search could show whether it runs the edited code."""
+        is_counted = self.outcome.counts is not None and not self.outcome.counts.is_reduced
+        return is_counted and bool(self.outcome.uncompared)
+
 
 @dataclass(frozen=True)
 class EditedModel:
     """The changed `actions` of a model. The hunt starts from `search`, a passing check, with state counts if possible.
-    The edit `is_exercised` if it has changed the counts or the runs of some search."""
+    The edit `may_be_unexercised` if it was not compared, and has changed no search's counts."""
 
     search: CheckOutcome
     actions: tuple[str, ...]
-    is_exercised: bool
+    may_be_unexercised: bool
 
 
 def find_edited_models(checks: Sequence[ExaminedCheck]) -> Iterator[EditedModel]:
@@ -57,4 +63,5 @@ def find_edited_models(checks: Sequence[ExaminedCheck]) -> Iterator[EditedModel]
         actions = dict.fromkeys(name for item in related for name in item.changed_actions)
         is_exercised = any(item.has_other_counts for item in related)
         if actions or is_exercised:
-            yield EditedModel(search, tuple(actions), is_exercised)
+            rests_on_counts = any(item.rests_on_counts for item in related)
+            yield EditedModel(search, tuple(actions), may_be_unexercised=rests_on_counts and not is_exercised)

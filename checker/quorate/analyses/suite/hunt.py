@@ -97,7 +97,7 @@ class BugHunter:
             free = self._unproved_parameters(edit)
             if free is None:
                 continue
-            if not edit.is_exercised:
+            if edit.may_be_unexercised:
                 subject = f"the edit of {join_names(edit.actions)}"
                 self.notes.append(f"{subject} changed no search's counts, so the searches may not exercise it")
             if not free:

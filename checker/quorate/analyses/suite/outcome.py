@@ -109,6 +109,8 @@ class CheckOutcome:
     changes: BaselineChanges = BaselineChanges()
     uncompared: tuple[LostClaim, ...] = ()
     """The edits of claims and actions that were not compared with the recorded version, each with its obstacle."""
+    reachably_equal: tuple[str, ...] = ()
+    """The edited actions that equal their recorded versions in the states that the searches reach, and only there."""
     upgrade_note: str | None = None
     """The corrections of Quorate that may explain the differences."""
     lost: tuple[LostClaim, ...] = ()

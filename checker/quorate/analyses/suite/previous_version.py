@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
-from functools import cache, partial
+from functools import cache, cached_property, partial
 from pathlib import Path
 
 from quorate.analyses.check.check import check as search
@@ -12,6 +12,7 @@ from quorate.analyses.suite.baseline.lock_file import Baseline, CheckRecord, par
 from quorate.analyses.suite.checks import ProofCheck, PropertyCheck, ScenarioCheck, SearchCheck, SuiteCheck
 from quorate.analyses.suite.claim import rule_of
 from quorate.analyses.suite.config import Suite
+from quorate.analyses.suite.new_names import is_renamed_source, pair_renamings
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.divergence import VersionDivergence
 from quorate.data.errors import UsageError
@@ -49,6 +50,11 @@ class PreviousVersions:
         self._revisions: dict[tuple[Path, str], GitRevision] = {}
         self._classes: dict[tuple[GitRevision, str, str], type[Model]] = {}
 
+    @cached_property
+    def recorded(self) -> PreviousVersions:
+        """The reader of the commit that last changed the baseline, whatever the `base`."""
+        return self if self.base is None else PreviousVersions(None, self.current)
+
     def _named(self, name: str, folder: Path) -> GitRevision:
         revision = GitRevision.named(name, folder)
         return self._revisions.setdefault((revision.root, revision.commit), revision)
@@ -77,10 +83,23 @@ class PreviousVersions:
     def has_edits(self, check: SuiteCheck) -> bool:
         return not self._is_current(self.revision(check.origin.suite))
 
+    def has_only_renamed(self, check: SuiteCheck, names: Mapping[str, str]) -> bool:
+        """Return True if the edits of all files only give some declarations new `names`."""
+        revision = self.revision(check.origin.suite)
+        for path in self._edited_files(revision):
+            former = revision.former_path(path)
+            source = self.current.sources.get(path)
+            if former is None or source is None or not is_renamed_source(revision.read(former), source, names):
+                return False
+        return True
+
     def _is_current(self, revision: GitRevision) -> bool:
-        """Return True if the files of the repository that the run has loaded are the same in a revision."""
+        return not any(self._edited_files(revision))
+
+    def _edited_files(self, revision: GitRevision) -> Iterator[Path]:
+        """Yield the files of the repository that the run has loaded, and that differ in a revision."""
         files = (path for path in (*self.current.sources, *self.current.data) if path.is_relative_to(revision.root))
-        return all(revision.is_unchanged(path) or git.is_ignored(path) for path in files)
+        return (path for path in files if not revision.is_unchanged(path) and not git.is_ignored(path))
 
     def _read_base_baseline(self, lock: Path) -> Baseline:
         """Return a baseline as it is in the revision `base`. Raises QuorateError."""
@@ -209,5 +228,6 @@ class PreviousVersions:
         key = revision, check.spec, str(check.faults)
         if key not in self._classes:
             self._classes[key] = load_old_model(revision, check.spec, check.faults)
-        _, points = check.expand_parameters(self._classes[key])
+        parameters = (list(model._meta.parameters()) for model in (check.load_class(), self._classes[key]))
+        _, points = check.with_parameter_names(pair_renamings(*parameters)).expand_parameters(self._classes[key])
         return without_rules(self._classes[key], check.waived)(**points[0])

@@ -26,6 +26,8 @@ class BaselineUpdate:
     records: int = 0
     error: UsageError | None = None
     accepted: tuple[LostClaim, ...] = ()
+    edits: tuple[str, ...] = ()
+    """The new, removed, changed and renamed actions and the new properties, as a line for each kind."""
 
 
 @dataclass(frozen=True, repr=False, kw_only=True)
@@ -71,6 +73,11 @@ class SuiteResult(Renderable):
         """The edits that were not compared with the recorded version. They may lose a claim, or change a step."""
         lost = {loss.subject for loss in self.lost_claims}
         return tuple(edit for outcome in self.outcomes for edit in outcome.uncompared if edit.subject not in lost)
+
+    @property
+    def reachably_equal(self) -> tuple[str, ...]:
+        """The edited actions that were compared with their recorded versions only in the states of the searches."""
+        return tuple(dict.fromkeys(item.code.label(name) for item in self.outcomes for name in item.reachably_equal))
 
     @property
     def accepted_losses(self) -> tuple[LostClaim, ...]:

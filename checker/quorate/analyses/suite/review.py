@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Literal
 
+from quorate.analyses.suite.accepted_edits import describe_edits, new_properties
 from quorate.analyses.suite.answer import SuiteAnswer
 from quorate.analyses.suite.baseline.lock_file import (
     FIRST_VERSION_WITH_CLAIMS,
@@ -31,6 +32,8 @@ from quorate.analyses.suite.edited_models import ExaminedCheck
 from quorate.analyses.suite.edits.examiner import EditExaminer
 from quorate.analyses.suite.further_violations import with_further_violations
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
+from quorate.analyses.suite.previous_version import PreviousVersions
+from quorate.analyses.suite.renamed_traces import with_new_trace_names
 from quorate.analyses.suite.result import SuiteResult
 from quorate.analyses.suite.update import read_for_update, update_baseline
 from quorate.data.errors import Exit
@@ -50,6 +53,7 @@ class SuiteBaselines:
         self.suites = suites
         self._has_cleared_edits = False
         self.examined: list[ExaminedCheck] = []
+        self._compared: list[tuple[CheckOutcome, CheckRecord, EditFindings]] = []
         self.by_suite: dict[Path, Baseline] = {}
         for suite in suites:
             if update:
@@ -74,10 +78,17 @@ class SuiteBaselines:
         versions = {record.fingerprint_version for record in records if record is not None} - {VERSION}
         return replace(check, origin=replace(check.origin, older_versions=tuple(sorted(versions))))
 
+    def with_trace_names(self, check: SuiteCheck, recorded: PreviousVersions) -> SuiteCheck:
+        records = self.by_suite[check.origin.suite].records
+        return with_new_trace_names(check, self._checks_beside(check), records, recorded)
+
+    def _checks_beside(self, check: SuiteCheck) -> list[SuiteCheck]:
+        return [other for suite in self.suites if suite.path == check.origin.suite for other in suite.checks]
+
     def compare(self, outcome: CheckOutcome) -> CheckOutcome:
         """Add the differences from a check's record to its outcome."""
         record = self._record(outcome) or CheckRecord()
-        checks = [check for suite in self.suites if suite.path == outcome.check.origin.suite for check in suite.checks]
+        checks = self._checks_beside(outcome.check)
         return self._compare(with_further_violations(outcome, checks, record.counts), record, NO_FINDINGS)
 
     def _compare(self, outcome: CheckOutcome, record: CheckRecord, edits: EditFindings) -> CheckOutcome:
@@ -103,7 +114,9 @@ class SuiteBaselines:
             self._has_cleared_edits |= compared.is_as_expected and not outcome.is_as_expected
             revised.append(compared)
             if record is not None and record.code is not None and not outcome.problems:
-                self.examined.append(ExaminedCheck(compared, record))
+                self._compared.append((compared, record, edits))
+                self._has_cleared_edits |= bool(new_properties(compared, record))
+                self.examined += [] if edits.is_textual else [ExaminedCheck(compared, record)]
         # A search that differs shows that its model has changed, so the other checks need no comparison of the actions.
         changed = {outcome.check.spec for outcome in revised if outcome.differences}
         return tuple(
@@ -160,7 +173,9 @@ class SuiteBaselines:
             former = {former_key(outcome.check, self.by_suite[suite.path].records) for outcome in outcomes}
             # Another check may still have that key.
             former -= {check.name for check in suite.checks}
-            updates.append(update_baseline(suite, outcomes, [*removed, *filter(None, former)], accepted))
+            update = update_baseline(suite, outcomes, [*removed, *filter(None, former)], accepted)
+            edits = describe_edits(item for item in self._compared if item[0].check.origin.suite == suite.path)
+            updates.append(replace(update, edits=edits))
         notes = [f"{old.damage}; it was regenerated" for old in self.by_suite.values() if old.damage]
         return replace(result, updates=tuple(updates), notes=(*result.notes, *notes))
 

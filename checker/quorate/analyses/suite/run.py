@@ -79,6 +79,7 @@ def run_suite(
     checks = [baselines.with_needed_claims(check, base_records[check.origin.suite]) for check in checks]
     with snapshot.copy().in_use(), stop_signal(interrupted) as stop:
         checks = [with_searched_properties(check, checks) for check in checks]
+        checks = [baselines.with_trace_names(check, previous.recorded) for check in checks]
         results = open_results((check.origin.suite for check in checks), is_fresh=fresh)
         run = SuiteRun(baselines, previous, snapshot, observer, stop, workers or default_workers(), results)
         outcomes = run.run_checks(checks, fail_fast=fail_fast)
@@ -112,6 +113,7 @@ def run_single_check(suite: Suite, check: SuiteCheck) -> CheckOutcome:
     """Run one check of a loaded suite and compare it with the baseline, for a test runner with its own scheduler."""
     baselines = SuiteBaselines([suite])
     with SourceSnapshot().in_use() as snapshot, DeferredInterrupt() as interrupted:
+        check = baselines.with_trace_names(check, PreviousVersions(None, snapshot))
         outcome = run_check(baselines.with_needed_claims(check, {}), CheckResources(interrupted=interrupted))
     if interrupted():
         # The search absorbed the Ctrl-C, so pass it on.

@@ -91,8 +91,8 @@ class SuiteRun:
 
     def follow_up(self, outcomes: tuple[CheckOutcome, ...], *, accepts_losses: bool) -> tuple[CheckOutcome, ...]:
         """Compare edited code with its previous version, and search beyond the suite where that may show a bug."""
-        # The baseline describes the commit that last changed it. In a shallow clone, `base` may have the same code.
-        recorded = self.previous if self.previous.base is None else PreviousVersions(None, self.snapshot)
+        recorded = self.previous.recorded
+        # In a shallow clone, `base` may have the same code as the commit that the baseline describes.
         examiner = EditExaminer(list(dict.fromkeys([recorded, self.previous])), self.interrupted, self.results)
         with self._step(PREVIOUS_VERSION_STEP):
             outcomes = self.baselines.with_examined_edits(outcomes, examiner)

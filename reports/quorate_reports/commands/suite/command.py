@@ -105,6 +105,8 @@ def run(options: TestOptions, page: TextPage, errors: TextPage, interrupted: Cal
             text.report_error(update.error.message)
         elif options.format == "text":
             page.line(f"wrote {update.path}: {pluralize(update.records, 'check')}")
+            for line in update.edits:
+                page.line(f"  {line}")
     return int(result.exit_code)
 
 

@@ -102,6 +102,9 @@ def _caveat(result: SuiteResult) -> str | None:
         return f"the behavior changed since {base.revision}"
     if base is not None and base.notes:
         return f"the comparison with {base.revision} is incomplete"
+    if result.reachably_equal:
+        edit = f"the edit of {join_names(result.reachably_equal)}"
+        return f"{edit} was compared only in the states that the searches reach"
     if not any(claim.evidence.is_decided for outcome in result.outcomes for claim in outcome.claims):
         return "no property was decided"
     passed = [outcome for outcome in result.outcomes if outcome.properties and outcome.exit_code == Exit.HOLDS]

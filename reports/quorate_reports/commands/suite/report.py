@@ -160,6 +160,8 @@ def report_to_data(report: SuiteReport) -> dict[str, Any]:
         "lost_claims": [asdict(loss) for loss in report.result.lost_claims],
         "uncompared": [asdict(edit) for edit in report.result.uncompared],
         "accepted_losses": [asdict(loss) for loss in report.result.accepted_losses],
+        "accepted_edits": [line for update in report.result.updates if not update.error for line in update.edits],
+        "reachably_equal": list(report.result.reachably_equal),
         "base": None if report.result.base is None else _base_to_data(report.result.base),
         "new": list(report.result.new),
         "left_out": report.result.left_out,

@@ -91,11 +91,9 @@ def _diff_verdict(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
 
 
 def _diff_properties(old: BaselineCounts, new: BaselineCounts) -> Iterator[str]:
-    for name in dict.fromkeys((*old.properties, *new.properties)):
-        before, after = old.properties.get(name), new.properties.get(name)
-        if before is None:
-            yield f"property {name} is new: {after}"
-        elif after is None:
+    for name, before in old.properties.items():
+        after = new.properties.get(name)
+        if after is None:
             yield f"property {name} was removed"
         elif before == "inconclusive" and name in new.conditional:
             continue

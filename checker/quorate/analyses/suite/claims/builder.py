@@ -44,6 +44,9 @@ from quorate.data.verdict import (
 from quorate.language.inspection.scope_limits import fixed_limits
 from quorate.language.model import Model
 
+RENAMED = "renamed "
+"""The prefix of an old name in the setting of a saved trace."""
+
 
 def with_claims(outcome: CheckOutcome, model: Model) -> CheckOutcome:
     """Add the facts about a check's model, and its claims."""
@@ -100,9 +103,8 @@ def replay_claim(check: ReplayCheck, trace: Trace) -> SuiteClaim:
     """Return the claim that a saved trace replays as it should."""
     steps = [(step.action, step.arguments) for step in trace.steps]
     content = json.dumps([str(trace.source), trace.kind, trace.property, trace.parameters, steps], sort_keys=True)
-    return SuiteClaim(
-        check.model, Fingerprinted.of_text(check.name, content), EvidenceKind.REPLAYED, ClaimScope(), "trace"
-    )
+    scope = ClaimScope(setting={RENAMED + old: new for old, new in check.new_names.items()})
+    return SuiteClaim(check.model, Fingerprinted.of_text(check.name, content), EvidenceKind.REPLAYED, scope, "trace")
 
 
 def _scenario_claims(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import difflib
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -12,6 +11,7 @@ from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.claim import Fingerprinted, LostClaim, StepCode
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings
 from quorate.analyses.suite.definitions.module_text import INTERPRETED
+from quorate.analyses.suite.new_names import pair_renamings
 from quorate.data.errors import join_names
 
 NOT_RULED_OUT = "z3 found no step that evades a check, but cannot rule out a weaker one"
@@ -213,12 +213,3 @@ def _action(step: str) -> str:
 def rule_text(rule: Fingerprinted) -> str:
     """Return the name of an assertion or a bound without its function."""
     return rule.name.rpartition(" in ")[0]
-
-
-def pair_renamings(old: Sequence[str], new: Sequence[str]) -> dict[str, str]:
-    """Pair each variable that has disappeared with the new one that is declared in its place."""
-    pairs: list[tuple[str, str]] = []
-    for _, old_start, old_end, new_start, new_end in difflib.SequenceMatcher(None, old, new).get_opcodes():
-        if old_end - old_start == new_end - new_start:
-            pairs += zip(old[old_start:old_end], new[new_start:new_end], strict=True)
-    return {before: after for before, after in pairs if before not in new and after not in old}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from quorate.analyses.suite.baseline.count_comparison import with_differences
@@ -26,8 +27,9 @@ from quorate.analyses.suite.claims.shipped_changes import as_recorded
 from quorate.analyses.suite.config import Suite
 from quorate.analyses.suite.config_schema import format_parameter
 from quorate.analyses.suite.former_names import with_current_record_names
+from quorate.analyses.suite.new_names import WORD, names_by_kind, with_new_names
 from quorate.analyses.suite.outcome import BaselineChanges, CheckOutcome
-from quorate.data.errors import join_names
+from quorate.data.errors import QuorateError, join_names
 from quorate.data.proof_scope import ParameterRange
 from quorate.host.files import portable_path
 from quorate.language.loading.finder import split_spec
@@ -44,13 +46,9 @@ def compare_with_record(outcome: CheckOutcome, record: CheckRecord, edits: EditF
     is_complete = (
         record.counts is not None and counts is not None and not counts.is_reduced and not counts.stopped_early
     )
-    lost = find_lost_claims(
-        outcome.check.label,
-        record,
-        claims_record(outcome, record),
-        edits,
-        has_same_states=is_complete and not compared.differences,
-    )
+    has_same_states = (is_complete or edits.has_same_steps) and not compared.differences
+    current = claims_record(outcome, record)
+    lost = find_lost_claims(outcome.check.label, record, current, edits, has_same_states=has_same_states)
     # A departure is reported as such, and no update can accept it.
     departed = {departure.rule for departure in outcome.departures}
     lost = tuple(loss for loss in lost if rule_of(loss.subject) not in departed)
@@ -58,7 +56,8 @@ def compare_with_record(outcome: CheckOutcome, record: CheckRecord, edits: EditF
     uncompared = [loss for loss in lost if loss.obstacle]
     if not compared.differences:
         uncompared += _uncompared_actions(outcome, record, edits)
-    return replace(compared, lost=tuple(loss for loss in lost if not loss.obstacle), uncompared=tuple(uncompared))
+    lost = tuple(loss for loss in lost if not loss.obstacle)
+    return replace(compared, lost=lost, uncompared=tuple(uncompared), reachably_equal=edits.reachably_equal)
 
 
 def _uncompared_actions(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings) -> Iterator[LostClaim]:
@@ -75,13 +74,25 @@ def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindin
     """Add the differences from a record's counts to an outcome. An action that only has a new name is none."""
     if record.counts is None:
         return replace(outcome, differences=())
-    renamed = CodeComparison("", record, claims_record(outcome, record), edits).renamed_actions
+    current = claims_record(outcome, record)
+    renamed = CodeComparison("", record, current, edits).renamed_actions
     actions = {renamed.get(name, name): numbers for name, numbers in record.counts.actions.items()}
-    # The digest of the states depends on names.
-    digest = "" if edits.is_renaming else record.counts.digest
-    compared = with_differences(outcome, replace(record.counts, actions=actions, digest=digest))
+    counts = replace(record.counts, actions=actions)
+    # The digest of a reduced search covers only what its properties read.
+    if outcome.counts is not None and outcome.counts.is_reduced and _properties(record) != _properties(current):
+        counts = replace(counts, digest="")
+    if edits.is_renaming:
+        verdicts = {with_new_names(name, edits.new_names): verdict for name, verdict in counts.properties.items()}
+        violated = counts.property and with_new_names(counts.property, edits.new_names)
+        # The digest of the states depends on names.
+        counts = replace(counts, properties=verdicts, property=violated, digest="")
+    compared = with_differences(outcome, counts)
     written = tuple((old, new) for old, new in renamed.items() if new not in outcome.code.transactions)
     return replace(compared, renamed_actions=written)
+
+
+def _properties(record: CheckRecord) -> set[tuple[str, tuple[str, ...]]]:
+    return {(claim.subject.digest, claim.subject.variables) for claim in record.claims or () if not claim.subject.steps}
 
 
 def with_differing_actions(outcome: CheckOutcome, edits: EditFindings, *, has_losses: bool) -> CheckOutcome:
@@ -98,7 +109,7 @@ def with_differing_actions(outcome: CheckOutcome, edits: EditFindings, *, has_lo
         return outcome
     is_counted = outcome.counts is not None and not outcome.counts.is_reduced
     difference = f"the steps of {join_names(names)} changed{', but not their number' if is_counted else ''}"
-    return replace(outcome, differences=(difference,), changes=BaselineChanges(differing_actions=names))
+    return replace(outcome, differences=(difference,), changes=BaselineChanges(edits.remarks, differing_actions=names))
 
 
 def claims_record(outcome: CheckOutcome, like: CheckRecord) -> CheckRecord:
@@ -114,6 +125,7 @@ def claims_record(outcome: CheckOutcome, like: CheckRecord) -> CheckRecord:
 def find_record(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> CheckRecord | None:
     """Return the record of a check, or else that of a check with the same `name` in the suite and other options."""
     own_key = check.name if check.name in records else _key_with_default(check, records)
+    own_key = own_key or _key_before_renaming(check, records)
     if own_key is not None:
         return with_current_record_names(records[own_key], check)
     for key, record in records.items():
@@ -129,7 +141,7 @@ def former_key(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> str | N
     """Return the key under which the same check was recorded, if that differs from its current key."""
     if check.name in records:
         return None
-    return _key_with_default(check, records) or _key_before_move(check, records)
+    return _key_with_default(check, records) or _key_before_renaming(check, records) or _key_before_move(check, records)
 
 
 def _key_with_default(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> str | None:
@@ -140,6 +152,23 @@ def _key_with_default(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> 
         claims = records.get(key, CheckRecord()).claims
         if claims and all(format_parameter(claim.scope.fixed.get(name)) == value for claim in claims):
             return key
+    return None
+
+
+def _key_before_renaming(check: SuiteCheck, records: Mapping[str, CheckRecord]) -> str | None:
+    """Return a key that differs from a check's only in parameters, properties or actions that no longer exist."""
+    words = WORD.split(check.name)
+    for key, record in records.items():
+        old_words = WORD.split(key)
+        if len(old_words) != len(words) or record.code is None:
+            continue
+        replaced = {old for old, new in zip(old_words, words, strict=True) if old != new}
+        recorded = {action.name for action in record.code.actions}
+        for claim in record.claims or ():
+            recorded.update([claim.property_name], claim.scope.fixed, claim.scope.integers.names)
+        with suppress(QuorateError):
+            if replaced <= recorded and all(map(replaced.isdisjoint, names_by_kind(check.load_instance()))):
+                return key
     return None
 
 

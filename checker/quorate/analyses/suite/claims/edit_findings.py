@@ -72,11 +72,21 @@ class EditFindings:
     """The actions that take other steps, although no count shows that."""
     uncompared_actions: tuple[str, ...] = ()
     """The changed actions that z3 has not compared."""
+    reachably_equal: tuple[str, ...] = ()
+    """The actions that z3 has not found equivalent, but that take the same steps in the states of the searches."""
+    has_same_steps: bool = False
+    """True if the check is one of these searches."""
+    remarks: tuple[str, ...] = ()
+    """The reasons why the searches do not show that the `differing_actions` are harmless."""
     gained: Trace | None = None
-    """A run of a reduced search's model that only the new version allows."""
+    """A run that only the new version allows, although no count shows that."""
     lost: Trace | None = None
     is_renaming: bool = False
     """True if the model and its claims are equal to the recorded ones, apart from names."""
+    new_names: Mapping[str, str] = field(default_factory=dict)
+    """The parameters, variables, actions and properties of that renaming."""
+    is_textual: bool = False
+    """True if only names differ in the source, so that the model is the same at every size."""
     obstacle: str = ""
 
 

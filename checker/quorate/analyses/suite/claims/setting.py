@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from quorate.analyses.suite.claims.code_comparison import pair_renamings
+from quorate.analyses.suite.new_names import pair_renamings
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ScopeLimit
 from quorate.data.results import ActionCoverage

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
+from typing import Any
 
 from quorate.analyses.suite.claim import Fingerprinted
 from quorate.analyses.suite.claims.code_comparison import CodeComparison
@@ -19,6 +20,7 @@ from quorate.compiler.compile import compile_actions
 from quorate.compiler.ir_digest import StableDigester
 from quorate.data.errors import LoadError, ParameterError, QuorateError
 from quorate.host.deadline import Deadline, DeadlineExceeded
+from quorate.language.actions import written_body
 from quorate.language.model import Model
 from quorate.smt.values import CannotEncode
 
@@ -104,9 +106,23 @@ class ChangedActions:
         self.comparisons = self._compare(names, [*chosen, *self.general])
         self.renamed = {old: new for old, new in candidates.items() if self._has(old, StepRelation.EQUIVALENT)}
         self.kept = {old: new for old, new in names.items() if old == new or old in self.renamed}
+        self._equal: Collection[str] = ()
+        self._unsettled: Collection[str] = ()
+
+    @property
+    def doubtful(self) -> tuple[str, ...]:
+        """The actions that only their steps in the reachable states can show to be harmless."""
+        names = (name for name in self.kept if self._obstacle(name) or self._has(name, StepRelation.DIFFERENT))
+        return tuple(name for name in names if name == self.kept[name])
+
+    def settle(self, equal: Collection[str], unsettled: Collection[str]) -> None:
+        """Treat the actions that the searches found `equal` as such. The `unsettled` ones count as different."""
+        self._equal, self._unsettled = equal, unsettled
 
     def _obstacle(self, action: str) -> str:
         """Return the reason why it is unknown whether an action takes the same steps, or ""."""
+        if action in self._equal:
+            return ""
         if self._has(action, StepRelation.UNDECIDED, StepRelation.OTHER_TYPES):
             return self.comparisons[action].obstacle
         largest = max((number for item in self.edited[action] for number in item.new_numbers), default=0)
@@ -119,7 +135,8 @@ class ChangedActions:
 
     @property
     def differing(self) -> tuple[str, ...]:
-        return tuple(name for name in self.kept if self._has(name, StepRelation.DIFFERENT, StepRelation.EVADES_CHECK))
+        known = (name for name in self.kept if self._has(name, StepRelation.DIFFERENT, StepRelation.EVADES_CHECK))
+        return tuple(name for name in dict.fromkeys((*known, *self._unsettled)) if name not in self._equal)
 
     @property
     def undecided(self) -> tuple[str, ...]:
@@ -135,7 +152,9 @@ class ChangedActions:
         # A new action adds steps, which the existing checks then cover. If no other action changed, every old run
         # remains, so it may even write a detector.
         only_adds = not self.gone and not self.kept
-        harmless = [name for name in self.added if only_adds or not self.new_roles.uses_detector(self.new_bodies[name])]
+        # Every action ends in the `@after_step` methods. An edit of one shows in the other actions.
+        written = {name: written_body(self.new_bodies[name]) for name in self.added}
+        harmless = [name for name, body in written.items() if only_adds or not self.new_roles.uses_detector(body)]
         actions = dict.fromkeys(harmless, ActionEdit(keeps_claims=True))
         for old, new in self.kept.items():
             comparison = self.comparisons[old]
@@ -154,7 +173,9 @@ class ChangedActions:
     def _describe(
         self, action: str, edited: Sequence[EditedFunction], comparison: StepComparison, *, is_known_to_differ: bool
     ) -> ActionEdit:
-        if comparison.relation is StepRelation.OTHER_TYPES:
+        if action in self._equal:
+            keeps_claims = True
+        elif comparison.relation is StepRelation.OTHER_TYPES:
             # z3 has not tested for an evaded check, and only runs can show that the behavior changed.
             keeps_claims = is_known_to_differ and not self._runs_any(action, self.checks)
         else:
@@ -260,5 +281,5 @@ def _size_above(numbers: Iterable[int]) -> int:
     return max([MIN_PROOF_SIZE, *(number + 2 for number in numbers if number + 2 <= MAX_PROOF_SIZE)])
 
 
-def _action_bodies(model: Model) -> dict[str, object]:
+def _action_bodies(model: Model) -> dict[str, Any]:
     return {action.name: action.body for action in model._meta.actions if action.kind != "init"}

@@ -11,29 +11,31 @@ from __future__ import annotations
 
 import pickle
 import time
-from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
-from functools import cache, cached_property, partial
+from dataclasses import replace
+from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
-from quorate.analyses.suite.claim import EvidenceKind, SuiteClaim
-from quorate.analyses.suite.claims.code_comparison import CodeComparison, interpreted_digests
-from quorate.analyses.suite.claims.comparison import claims_record, compare_counts
+from quorate.analyses.suite.claim import SCENARIO_EVIDENCE, EvidenceKind, SuiteClaim
+from quorate.analyses.suite.claims.code_comparison import interpreted_digests
+from quorate.analyses.suite.claims.comparison import claims_record
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.claims.setting import describe_setting, narrower_setting
 from quorate.analyses.suite.claims.shipped_changes import as_recorded
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.module_text import INTERPRETED, module_digest
 from quorate.analyses.suite.definitions.versions import step_source
+from quorate.analyses.suite.edits.recorded_check import RecordedCheck
 from quorate.analyses.suite.model_facts import describe_model
+from quorate.analyses.suite.new_names import pair_names
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import LoadError, ParameterError, QuorateError, UsageError
 from quorate.data.proof_scope import ParameterRange
+from quorate.data.trace import Trace
 from quorate.host.bug_log import SuppressQuorateError, log_if_bug
 from quorate.host.cache import NO_RESULTS, ResultStore
 from quorate.host.deadline import Deadline, DeadlineExceeded
@@ -53,77 +55,6 @@ MAX_WALKED_CHECKS = 3
 SOME_SIZES = "z3 compared only some of the sizes that a proof covers"
 
 
-@dataclass(frozen=True, eq=False)
-class _RecordedCheck:
-    """A check that has its expected result, and its record."""
-
-    outcome: CheckOutcome
-    record: CheckRecord
-
-    @cached_property
-    def code(self) -> CodeComparison:
-        return CodeComparison("", self.record, claims_record(self.outcome, self.record))
-
-    @property
-    def claims(self) -> Sequence[SuiteClaim]:
-        """The claims of the outcome, with the record's kind of fingerprints."""
-        return claims_record(self.outcome, self.record).claims or ()
-
-    @property
-    def size(self) -> tuple[bool, int]:
-        """The key that orders the searches by their states, and puts all other checks last."""
-        counts = self.outcome.counts
-        return counts is None or counts.stopped_early, 0 if counts is None else counts.distinct
-
-    @property
-    def is_reduced(self) -> bool:
-        """True for a passing search that has no counts to compare, such as a covering one."""
-        counts = self.outcome.counts
-        return counts is not None and counts.is_reduced and self.outcome.check.expects_to_hold
-
-    @property
-    def is_counted(self) -> bool:
-        counts = self.outcome.counts
-        return counts is not None and not counts.is_reduced and self.outcome.check.expects_to_hold
-
-    @property
-    def free(self) -> set[ParameterRange]:
-        """The parameters of which a recorded proof covers every value."""
-        return {parameter for claim in self.record.claims or () for parameter in claim.scope.free}
-
-    @property
-    def has_other_declarations(self) -> bool:
-        """True if a network, a type or a constraint has changed, which can affect the steps of every action."""
-
-        def declared(claims: Sequence[SuiteClaim]) -> set[object]:
-            settings = {item for claim in claims for item in claim.scope.setting.items()}
-            constraints = {bound.digest for claim in claims for bound in claim.scope.bounds if not bound.steps}
-            return {item for item in settings if not item[0].startswith(("fires ", "loses "))} | constraints
-
-        return declared(self.record.claims or ()) != declared(self.claims)
-
-    @property
-    def may_be_renaming(self) -> bool:
-        """True if the run differs from its record, but only in ways that new names could explain."""
-        # Equal code at one size says nothing about the others.
-        if self.free:
-            return False
-        # The walks that compare a reduced search would take a new name for another value.
-        if not self.is_reduced and self.outcome.is_as_expected:
-            return False
-        has_other_options = (self.record.counts is None) != (self.outcome.counts is None)
-        if has_other_options or _has_other_steps(self):
-            return False
-        return Counter(map(_outline, self.record.claims or ())) <= Counter(map(_outline, self.claims))
-
-    @cached_property
-    def redefined(self) -> list[SuiteClaim]:
-        """The recorded claims whose property now has another fingerprint."""
-        current = {claim.subject.name: claim.subject for claim in self.claims if not claim.subject.steps}
-        kept = [claim for claim in self.record.claims or () if claim.subject.name in current]
-        return [claim for claim in kept if not self.code.means_the_same(claim.subject, current[claim.subject.name])]
-
-
 class EditExaminer:
     """An examiner of the checks of a run. It takes the old version from the first of `versions` that has it."""
 
@@ -138,16 +69,16 @@ class EditExaminer:
     def examine(self, checks: Sequence[tuple[CheckOutcome, CheckRecord | None]]) -> list[EditFindings]:
         """Return the findings for each outcome and its record."""
         deadline = Deadline(EXAMINATION_SECONDS, self.interrupted, time.process_time)
-        by_class: dict[object, dict[int, _RecordedCheck]] = {}
+        by_class: dict[object, dict[int, RecordedCheck]] = {}
         for number, (outcome, record) in enumerate(checks):
             check = outcome.check
             if record is not None and record.code is not None and outcome.model is not None and not outcome.problems:
                 # Records of different age describe different versions.
                 key = check.origin.suite, check.spec, str(check.faults), record.code.actions
-                by_class.setdefault(key, {})[number] = _RecordedCheck(outcome, record)
+                by_class.setdefault(key, {})[number] = RecordedCheck(outcome, record)
         findings: dict[int, EditFindings] = {}
         for group in by_class.values():
-            has_other_code = any(item.redefined or _has_relevant_actions(item) for item in group.values())
+            has_other_code = any(item.redefined or item.has_relevant_actions for item in group.values())
             if has_other_code or self._has_edited_files(next(iter(group.values())).outcome.check):
                 errors: list[str] = []
                 with OptionalStep("the comparison failed", errors.append):
@@ -178,28 +109,10 @@ class EditExaminer:
         return False
 
 
-def _outline(claim: SuiteClaim) -> object:
-    """Return the parts of a claim that a renaming keeps."""
-    scope = claim.scope
-    subject = frozenset(claim.subject.steps) or claim.property_name
-    values = tuple(sorted(map(str, scope.fixed.values())))
-    assumed = scope.conditions, scope.assumptions, scope.possible_failures, len(set(scope.bounds)), len(scope.fairness)
-    return subject, claim.evidence, values, scope.faults, assumed
-
-
-def _has_relevant_actions(item: _RecordedCheck) -> bool:
-    """Return True if actions have changed. For an expected violation, only their names matter."""
-    code = item.code
-    if item.outcome.check.verdict == "violated":
-        known = {action.name for action in code.new.actions} | code.renamed_actions.keys()
-        return any(action.name not in known for action in code.old.actions)
-    return not code.is_unchanged
-
-
 class _ClassExaminer:
     """The examination of the `checks` of one model class."""
 
-    def __init__(self, checks: list[_RecordedCheck], versions: Sequence[PreviousVersions], deadline: Deadline) -> None:
+    def __init__(self, checks: list[RecordedCheck], versions: Sequence[PreviousVersions], deadline: Deadline) -> None:
         self.checks = checks
         self.deadline = deadline
         self.ordered = sorted(checks, key=lambda item: item.size)
@@ -232,7 +145,7 @@ class _ClassExaminer:
         assert self.previous is not None
         return self.previous.of(check).load()
 
-    def _load(self, item: _RecordedCheck, sizes: tuple[tuple[str, int], ...] = ()) -> InstancePair:
+    def _load(self, item: RecordedCheck, sizes: tuple[tuple[str, int], ...] = ()) -> InstancePair:
         """Load both versions at the parameter values of a check, apart from the `sizes`."""
         from quorate.analyses.suite.edits.shared_state import InstancePair
 
@@ -244,7 +157,7 @@ class _ClassExaminer:
             raise LoadError("a parameter has another default")
         return InstancePair(with_history(old), with_history(new), item.code.renamed_variables)
 
-    def _list_properties(self, item: _RecordedCheck) -> tuple[dict[str, Property], dict[str, Property]]:
+    def _list_properties(self, item: RecordedCheck) -> tuple[dict[str, Property], dict[str, Property]]:
         pair = self.instances(item)
         return _properties_by_name(pair.old), _properties_by_name(pair.new)
 
@@ -264,37 +177,45 @@ class _ClassExaminer:
         return findings
 
     def _examine(self) -> list[EditFindings]:
-        renamed = list(filter(self._is_renaming, self.checks))
+        renamed = {item: renaming for item in self.checks if (renaming := self._as_renaming(item))}
         others = [item for item in self.ordered if item not in renamed]
         changed = None
         failure = ""
-        if any(map(_has_relevant_actions, others)):
+        if any(item.has_relevant_actions for item in others):
             try:
                 changed = self._compare_actions()
             except (LoadError, UsageError) as error:
                 failure = error.message
-        walked = self._walk([item for item in others if item.is_reduced], changed)
-        actions = EditFindings() if changed is None else self._describe_actions(changed, has_example=bool(walked))
-        return [
-            EditFindings(is_renaming=True)
-            if item in renamed
-            else replace(
-                walked.get(item, EditFindings()),
-                obstacle=failure,
-                actions=_for_any_size(actions.actions) if item.free else actions.actions,
-                renamed_actions=actions.renamed_actions,
-                properties=dict(
-                    self._examine_property(item, claim) for claim in (*item.redefined, *self._recompiled(item))
-                ),
-                differing_actions=actions.differing_actions if item is others[0] else (),
-                uncompared_actions=actions.uncompared_actions,
+        examples = self._walk([item for item in others if item.is_reduced], changed)
+        shared = EditFindings(obstacle=failure)
+        searched: Collection[RecordedCheck] = ()
+        if changed is not None:
+            if not examples and changed.doubtful:
+                from quorate.analyses.suite.edits.reachable_comparison import compare_in_searches
+
+                evidence = compare_in_searches(others, changed, self.instances, self.deadline)
+                examples, searched = evidence.examples, evidence.searched
+                changed.settle(evidence.equal, evidence.unsettled)
+                shared = replace(shared, reachably_equal=evidence.equal, remarks=evidence.remarks)
+            shared = self._with_actions(shared, changed, has_example=bool(examples))
+        findings = {}
+        for item in others:
+            gained, lost = examples.get(item, (None, None))
+            claims = (*item.redefined, *self._recompiled(item))
+            findings[item] = replace(
+                shared,
+                properties=dict(self._examine_property(item, claim) for claim in claims),
+                actions=_for_any_size(shared.actions) if item.free else shared.actions,
+                differing_actions=shared.differing_actions if item is others[0] else (),
+                has_same_steps=item in searched,
+                gained=gained,
+                lost=lost,
             )
-            for item in self.checks
-        ]
+        return [(renamed | findings)[item] for item in self.checks]
 
     def _walk(
-        self, searches: Sequence[_RecordedCheck], changed: ChangedActions | None
-    ) -> dict[_RecordedCheck, EditFindings]:
+        self, searches: Sequence[RecordedCheck], changed: ChangedActions | None
+    ) -> Mapping[RecordedCheck, tuple[Trace | None, Trace | None]]:
         """Return the first of some reduced searches in which walks find a run that only one version allows."""
         if not searches:
             return {}
@@ -302,7 +223,7 @@ class _ClassExaminer:
 
         walks_left = MAX_WALKED_CHECKS
         # A search whose digest has changed surely has such a run, and a large one is likelier to than a small one.
-        for item in sorted(searches, key=lambda item: (_has_other_steps(item), item.size), reverse=True):
+        for item in sorted(searches, key=lambda item: (item.has_other_steps, item.size), reverse=True):
             check, facts = item.outcome.check, item.outcome.model
             assert facts is not None
             assert isinstance(check, SearchCheck)
@@ -310,7 +231,7 @@ class _ClassExaminer:
             actions: Collection[str] | None = ()
             if walks_left and item.has_other_declarations:
                 actions = None
-            elif walks_left and (is_suspect or _has_other_steps(item)):
+            elif walks_left and (is_suspect or item.has_other_steps):
                 actions = item.code.changed_actions
             walks_left -= actions != ()
             # The walks ignore a renamed variable.
@@ -323,30 +244,40 @@ class _ClassExaminer:
                 self.has_compared_starts = False
                 continue
             if gained or lost:
-                return {item: EditFindings(gained=gained, lost=lost)}
+                return {item: (gained, lost)}
         return {}
 
-    def _is_renaming(self, item: _RecordedCheck) -> bool:
+    def _as_renaming(self, item: RecordedCheck) -> EditFindings | None:
+        """Return the findings for a check whose model has only been renamed, or None for any other."""
         if not item.may_be_renaming:
-            return False
+            return None
         from quorate.analyses.suite.edits.renaming import are_equal_apart_from_names, declared_names
 
+        assert self.previous is not None
         with suppress(LoadError, UsageError, DeadlineExceeded):
             self.deadline.check()
             pair = self.instances(item)
             # Without a new name, the edit is in code that this instance omits, which may be an assertion.
-            has_new_names = declared_names(pair.old) != declared_names(pair.new)
-            return has_new_names and self._has_recorded_claims(item) and are_equal_apart_from_names(pair.old, pair.new)
-        return False
+            if declared_names(pair.old) == declared_names(pair.new):
+                return None
+            names = pair_names(pair.old, pair.new)
+            if not item.has_recorded_outlines(names) or not self._has_recorded_claims(item):
+                return None
+            is_textual = bool(names) and self.previous.has_only_renamed(item.outcome.check, names)
+            # Equal code at one size says nothing about the others.
+            if is_textual or (not item.free and are_equal_apart_from_names(pair.old, pair.new, names)):
+                actions = {action.name: names[action.name] for action in item.code.old.actions if action.name in names}
+                return EditFindings(renamed_actions=actions, is_renaming=True, new_names=names, is_textual=is_textual)
+        return None
 
-    def _has_recorded_claims(self, item: _RecordedCheck) -> bool:
+    def _has_recorded_claims(self, item: RecordedCheck) -> bool:
         """Return True if the old version has the properties, assumptions and parameter values of a record."""
         old = self._load_old(item.outcome.check)
         source = step_source(old, item.record.fingerprint_version)
         claims = item.record.claims or ()
         properties = property_fingerprints(source, [claim.subject.name for claim in claims])
         known = {*properties.values(), *source.assertions(), *source.fairness(), *bound_fingerprints(source)}
-        known.update(claim.subject for claim in item.outcome.claims if claim.kind == "scenario")
+        known.update(claim.subject for claim in claims if claim.evidence in SCENARIO_EVIDENCE)
         values = describe_model(item.outcome.check, old).values
         recorded = {part for claim in claims for part in (claim.subject, *claim.scope.bounds, *claim.scope.fairness)}
         setting = describe_setting(old, fixed_limits(old), ())
@@ -354,7 +285,7 @@ class _ClassExaminer:
             return False
         return recorded <= known and all(claim.scope.fixed == values for claim in claims)
 
-    def _recompiled(self, item: _RecordedCheck) -> Iterator[SuiteClaim]:
+    def _recompiled(self, item: RecordedCheck) -> Iterator[SuiteClaim]:
         """Yield the recorded claims whose property has kept its fingerprint, but not its compiled form."""
         from quorate.analyses.suite.edits.compiled_property import compiles_differently
 
@@ -368,7 +299,7 @@ class _ClassExaminer:
                 if old and new and compiles_differently(pair, old, new) and self._has_recorded(item, claim):
                     yield claim
 
-    def _has_recorded(self, item: _RecordedCheck, claim: SuiteClaim) -> bool:
+    def _has_recorded(self, item: RecordedCheck, claim: SuiteClaim) -> bool:
         source = step_source(self._load_old(item.outcome.check), item.record.fingerprint_version)
         return property_fingerprints(source, [claim.subject.name])[claim.subject.name] == claim.subject
 
@@ -396,12 +327,12 @@ class _ClassExaminer:
             self.ordered[0].code, instances, proof_instances, subjects, self.deadline, at_every_size=is_reduced
         )
 
-    def _describe_actions(self, changed: ChangedActions, *, has_example: bool) -> EditFindings:
+    def _with_actions(self, findings: EditFindings, changed: ChangedActions, *, has_example: bool) -> EditFindings:
         is_reduced = any(item.is_reduced for item in self.checks)
-        is_shown = has_example or any(map(_has_other_steps, self.checks))
+        is_shown = has_example or any(item.has_other_steps for item in self.checks)
         differing = () if is_shown else (*changed.differing, *changed.unmatched)
         actions = changed.describe_edits(is_known_to_differ=is_shown or (is_reduced and bool(differing)))
-        findings = EditFindings(actions=actions, renamed_actions=changed.renamed, differing_actions=differing)
+        findings = replace(findings, actions=actions, renamed_actions=changed.renamed, differing_actions=differing)
         if is_shown or differing:
             return findings
         # Counts compare the initial states, and so do the walks of a reduced search, but only at their sizes.
@@ -412,7 +343,7 @@ class _ClassExaminer:
         actions |= dict.fromkeys(starts, ActionEdit(obstacle="only a search compares initial states, at its own size"))
         return replace(findings, uncompared_actions=(*changed.undecided, *starts))
 
-    def _examine_property(self, item: _RecordedCheck, claim: SuiteClaim) -> tuple[str, PropertyEdit]:
+    def _examine_property(self, item: RecordedCheck, claim: SuiteClaim) -> tuple[str, PropertyEdit]:
         from quorate.analyses.suite.edits.changed_actions import describe_obstacle
         from quorate.analyses.suite.edits.function_edits import SourcePair
         from quorate.analyses.suite.edits.functions import FunctionSource
@@ -457,16 +388,6 @@ def _for_any_size(actions: Mapping[str, ActionEdit]) -> dict[str, ActionEdit]:
             obstacle = edit.obstacle or (SOME_SIZES if edit.keeps_bounds else "")
             general[name] = replace(general[name], keeps_claims=False, keeps_bounds=False, obstacle=obstacle)
     return general
-
-
-def _has_other_steps(item: _RecordedCheck) -> bool:
-    """Return True if a search has other counts, not merely under other names."""
-    old = item.record.counts
-    new = item.outcome.counts
-    if old is None or new is None or (old.generated, old.levels) == (new.generated, new.levels):
-        return False
-    # Searches with different reductions have no comparable counts.
-    return bool(compare_counts(item.outcome, item.record).differences)
 
 
 def _properties_by_name(model: Model) -> dict[str, Property]:

@@ -9,6 +9,7 @@ from typing import Any
 
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints
 from quorate.analyses.suite.definitions.steps import StepSource
+from quorate.analyses.suite.new_names import names_by_kind, with_new_names
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_model
 from quorate.compiler.fingerprint import canonical_type
@@ -26,16 +27,16 @@ LINK_FIELDS = ("src", "dst")
 
 def declared_names(model: Model) -> object:
     """Return a value that changes with the name of any declaration, field, enum member or stored node."""
-    return set(model._declared), set(model._meta.parameters()), canonical_type(tuple(model._meta.variables.values()))
+    return set(model._declared), names_by_kind(model), canonical_type(tuple(model._meta.variables.values()))
 
 
-def are_equal_apart_from_names(old: Model, new: Model) -> bool:
-    """Compare two instances. Actions and properties must keep their names. Raises LoadError."""
-    pairs = zip(_nameless_parts(old), _nameless_parts(new), strict=True)
+def are_equal_apart_from_names(old: Model, new: Model, names: Mapping[str, str]) -> bool:
+    """Compare two instances. Actions and properties must keep their names, or have new `names`. Raises LoadError."""
+    pairs = zip(_nameless_parts(old, names), _nameless_parts(new, {}), strict=True)
     return all(before is not None and before == after for before, after in pairs)
 
 
-def _nameless_parts(model: Model) -> Iterator[object]:
+def _nameless_parts(model: Model, names: Mapping[str, str]) -> Iterator[object]:
     """Yield everything that a claim depends on, or None for a part that cannot be compared."""
     metadata = model._meta
     properties = (*metadata.model_properties(), *metadata.model_lemmas())
@@ -47,15 +48,15 @@ def _nameless_parts(model: Model) -> Iterator[object]:
         yield None
     yield [_operators(prop.formula, prop.conditions) for prop in properties if prop.formula is not None]
     source = StepSource.shared(model)
-    yield [(item.digest, item.variables, item.steps) for item in source.fairness()]
-    yield [bound.name for bound in bound_fingerprints(source) if not bound.steps]
+    yield sorted((item.digest, item.variables, [names.get(n, n) for n in item.steps]) for item in source.fairness())
+    yield [with_new_names(bound.name, names) for bound in bound_fingerprints(source) if not bound.steps]
     yield [getattr(model._declared[name], "durable", None) for name in metadata.variables]
     system = compile_model(model, properties)
     # The compiler omits a branch that this instance never takes, but a claim covers the assertions in it.
     compiled = {site.span for site in system.sites if site.kind == "assert"}
     assertions = source.assertions()
     yield [item.digest for item in assertions] if len(compiled) < len(assertions) else []
-    digester = _NamelessDigester(system, metadata.variables)
+    digester = _NamelessDigester(system, metadata.variables, names)
     yield digester.variables
     yield digester.digest((system.actions, system.properties, system.constraints, system.temporal))
     states = list(islice(iter_initial_states(model), MAX_INITIAL_STATES))
@@ -72,7 +73,8 @@ def _operators(formula: Formula, conditions: tuple[object, ...]) -> object:
 class _NamelessDigester(StableDigester):
     """A digester that identifies variables and fields by position, and named types by their order of appearance."""
 
-    def __init__(self, system: ir.System, declared: Mapping[str, Type]) -> None:
+    def __init__(self, system: ir.System, declared: Mapping[str, Type], names: Mapping[str, str]) -> None:
+        self._names = names
         self._numbers: dict[str | None, int] = {}
         self._stored = [kind for _, kind in system.variables]
         super().__init__(system, declared)
@@ -106,6 +108,8 @@ class _NamelessDigester(StableDigester):
         match node:
             case ir.Const():
                 del fields["source"]
+            case ir.ActionIR() | ir.PropertyIR() | ir.TemporalIR():
+                fields["name"] = with_new_names(node.name, self._names)
             case ir.Choice():
                 del fields["name"]
             case ir.Field():

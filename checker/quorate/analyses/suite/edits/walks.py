@@ -11,7 +11,7 @@ from array import array
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from functools import lru_cache
-from itertools import chain, zip_longest
+from itertools import chain, pairwise, zip_longest
 
 from quorate.analyses.simulate.walks import WALKS_PER_BLOCK, WalkBlock, Walker
 from quorate.compiler.build import ModelBuild
@@ -53,6 +53,19 @@ class WalkComparison:
             lost = (gained and self.losses.counterpart(gained)) or self._find(self.losses, actions)
             gained = gained or (lost and self.gains.counterpart(lost))
         return _trace(self.gains, gained, "the old version"), _trace(self.losses, lost, "the new version")
+
+    def examples_after(self, path: Sequence[State], action: str) -> tuple[Trace | None, Trace | None]:
+        """Return runs as `find_examples` does, if the steps of an action differ at the end of a new version's path."""
+        new, old = self.gains.leader, self.losses.leader
+        steps = list(filter(None, (find_step_between(new, *pair) for pair in pairwise(path) if pair[0] != pair[1])))
+        old_start, old_end = (VersionTranslator(old, new).state(state.to_data()) for state in (path[0], path[-1]))
+        runs = []
+        for replay, start, end in ((self.gains, path[0], path[-1]), (self.losses, old_start, old_end)):
+            last_steps = replay.leader._interpreter.transitions(end, only=action)
+            own = (last for last in last_steps if last.state is not None and replay.may_be_own(end, last))
+            run = next(filter(None, (replay.own_prefix(start, [*steps, last]) for last in own)), None)
+            runs.append(run and replay.shrunk(run))
+        return _trace(self.gains, runs[0], "the old version"), _trace(self.losses, runs[1], "the new version")
 
     def _find(self, replay: LockstepReplay, actions: Collection[str] | None) -> Execution | None:
         walks = _WalkSampler(replay.leader, self._properties)
