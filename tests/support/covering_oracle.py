@@ -1,5 +1,6 @@
 """The comparison of a covering search with the exact search, in both directions."""
 
+from collections import Counter
 from contextlib import closing
 from itertools import product
 
@@ -72,6 +73,21 @@ def bounds_hit(result):
     return {(cut.condition, cut.span) for cut in result.cuts}
 
 
+def assert_coverage_agrees(result, exact):
+    """Compare with the coverage of a complete exact search: each condition of an action either has the same record, or
+    is undecided and has only real outcomes."""
+    expected = {(point.kind, point.span): point for point in exact.coverage if point.kind != "quantifier"}
+    records = (*result.coverage, *result.undecided_coverage)
+    assert Counter((point.kind, point.span) for point in records) == Counter(expected.keys())
+    for point in result.coverage:
+        assert point == expected[point.kind, point.span]
+    for point in result.undecided_coverage:
+        real = expected[point.kind, point.span]
+        assert point.suspicion
+        assert point.was_true <= real.was_true
+        assert point.was_false <= real.was_false
+
+
 def assert_matches_exact(model, exact, **options):
     """Compare a covering search with the `exact` result of a model that has at most one failure. Return its result."""
     cover = check_cover(model, assert_stored_states_are_reachable, **options)
@@ -81,6 +97,7 @@ def assert_matches_exact(model, exact, **options):
         assert verdicts(cover) == verdicts(exact)
         assert fired_actions(cover) == fired_actions(exact)
         assert bounds_hit(cover) == bounds_hit(exact)
+        assert_coverage_agrees(cover, exact)
     else:
         assert (cover.trace.kind, cover.trace.property) == (exact.trace.kind, exact.trace.property)
         assert len(cover.trace.steps) >= len(exact.trace.steps)

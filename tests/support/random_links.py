@@ -2,6 +2,9 @@
 
 import random
 from contextlib import closing
+from types import SimpleNamespace
+
+from covering_oracle import assert_coverage_agrees
 
 from quorate.analyses.check.auto.joins import joinable_system
 from quorate.analyses.cover.joined_space import JoinRun
@@ -234,6 +237,11 @@ def compare_with_exact_search(model):
         joins.conclude(None)
         for claimed, actual in zip(counts_of(joins), counts_of(exact.search), strict=False):
             assert claimed or not actual
+        if stopped is None:
+            decided, undecided = joins.bounded_coverage()
+            result = SimpleNamespace(coverage=decided, undecided_coverage=undecided)
+            verdicts, seconds = exact.finish(None)
+            assert_coverage_agrees(result, verdicts.build(seconds, deadlock=False))
         return "proved"
 
 

@@ -35,8 +35,12 @@ class CoveragePlan:
         """The number of 64-bit words that the coverage bits occupy."""
         return -(-len(self.sites) // SITES_PER_WORD)
 
+    @functools.cached_property
+    def words_with_sends(self) -> list[int]:
+        return sorted({self.sites.index(site) // SITES_PER_WORD for site in self.sends})
 
-def plan_coverage(system: ir.System, *, only_sends: bool = False) -> tuple[CoveragePlan, ...]:
+
+def plan_coverage(system: ir.System) -> tuple[CoveragePlan, ...]:
     """Return one coverage plan per action, followed by one per property."""
     plans, first = [], 0
     action_sites = [
@@ -50,7 +54,7 @@ def plan_coverage(system: ir.System, *, only_sends: bool = False) -> tuple[Cover
     for sites in (*action_sites, *property_sites):
         distinct = tuple(dict.fromkeys(sites))
         sends = tuple(site for site in distinct if system.sites[site].kind == ir.SEND)
-        plan = CoveragePlan(first, sends if only_sends else distinct, sends)
+        plan = CoveragePlan(first, distinct, sends)
         plans.append(plan)
         first += plan.words
     return tuple(plans)

@@ -17,8 +17,7 @@ class CoverageRecorder:
         self.b, self.plan = builder, plan
         self.positions = {site: divmod(2 * k, 2 * SITES_PER_WORD) for k, site in enumerate(plan.sites)}
         self.unseen = [builder.variable(I64, i64(-1)) for _ in range(plan.words)]
-        words_with_sends = sorted({self.positions[site][0] for site in plan.sends})
-        self.reached_sends = {word: builder.variable(I64, i64(0)) for word in words_with_sends}
+        self.reached_sends = {word: builder.variable(I64, i64(0)) for word in plan.words_with_sends}
         """The first bit of each send that the current step has reached, by word."""
 
     def mark(self, site: int | None, outcome: int) -> None:

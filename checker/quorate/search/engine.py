@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, ClassVar
 from quorate.codegen.kernel import Kernel
 from quorate.data.covering import Covering
 from quorate.data.errors import Span
-from quorate.data.results import Counted, Progress, PropertyResult, Symmetry
+from quorate.data.results import Counted, Covered, Progress, PropertyResult, Symmetry
 from quorate.host.deadline import Deadline
 from quorate.search.expander import Expander
 from quorate.search.options import SearchOptions
@@ -139,6 +139,10 @@ class SearchEngine(ABC):
     def coverage(self) -> list[int] | None:
         """The condition coverage bits, in the word layout of `quorate.codegen.coverage`."""
         return None
+
+    def bounded_coverage(self) -> tuple[tuple[Covered, ...], tuple[Covered, ...]]:
+        """Return the decided and the undecided conditions of a search that omits steps, and so has no `coverage`."""
+        return (), ()
 
     def send_coverage(self) -> Iterable[SendCoverage]:
         """Return the sends that the steps have reached, if a capacity prunes. A search cannot pass without them."""

@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any
 
+from quorate.analyses.cover.conditions import omitted_outcomes
 from quorate.analyses.cover.second_opinion import MIN_WALK_DEPTH, SEED, CoverAuditor, disagree, walk_block
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.analyses.cover.traces import record_counts
@@ -107,6 +108,8 @@ class JoinedSpace(CoveredSpace):
             self._confirm_walks()
         except FootprintGrewError, NotSymmetric:
             raise UsageError("code that runs in CPython has contradicted their plan") from None
+        self._bound_outcomes(self.cover)
+        self.possible |= omitted_outcomes(unbounded_system(self.model, self.kernel.system), self.plan.system)
 
     def _confirm_walks(self) -> None:
         auditor = CoverAuditor(self.model, self, self.cover, self.check_time_and_memory)
@@ -134,6 +137,8 @@ class JoinedSpace(CoveredSpace):
     def learn_from(self, leader: SearchEngine) -> None:
         """Take the sends that another search has reached, and its witnesses if it has one for each open goal."""
         self._real_sends.update(leader.send_coverage())
+        if (words := leader.coverage) is not None:
+            self.note_coverage(words)
         if leader.has_witnesses(goals := self.open_goals):
             for goal in goals:
                 path = leader.path_to(leader.stats.witnesses[goal])
@@ -145,6 +150,7 @@ class JoinedSpace(CoveredSpace):
         self._walks += block.count
         results = self._walker.run_block(block, self.is_over)
         self._note_sends(results)
+        self.note_coverage(results.coverage)
         for goal in self.open_goals & results.witnesses.keys():
             event = results.witnesses[goal]
             path = self._walker.replay_walk(block, event.walk, event.steps)

@@ -17,6 +17,7 @@ from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.engine.message_classes import Partition, Partitions
 from quorate.search.cover.engine.model_code import ModelCode
 from quorate.search.cover.engine.moves import MoveFinder
+from quorate.search.cover.engine.outcomes import OutcomeLog
 from quorate.search.cover.engine.parts import BitField, CoverActor, CoverState, FieldReset, StateParts
 from quorate.search.cover.engine.round_conditions import RoundConditions
 from quorate.search.cover.engine.rounds import ActorRank, RoundOrder
@@ -84,7 +85,8 @@ class EngineBuilder:
         ranks = [] if layout.rounds is None else self._ranks(layout.rounds, initial)
         rounds = RoundOrder(parts, ranks, bit_field(layout.round_mask), self._words(), _give_up_rounds)
         counters = [0] * len(plan.actors), [0] * len(layout.system.sites)
-        moves = MoveFinder(parts, rounds, *counters, self._bitset(), _on_large_closure)
+        outcomes = OutcomeLog(code, *(zeros(code.coverage_words + 1) for _ in range(5)))
+        moves = MoveFinder(parts, rounds, outcomes, *counters, self._bitset(), _on_large_closure)
         classes: list[Partition] = []
         scratch = self._bitset(), self._bitset(), self._words(), self._state(), self._state()
         return CoverEngine(

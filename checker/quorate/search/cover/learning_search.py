@@ -62,7 +62,6 @@ class LearningSearch[Engine: LocalEngine](LocalSearch[Engine]):
         self.tables.on_error = lambda error: self.program.abort(error)
 
     def _link(self, code: CompiledModule) -> None:
-        super()._link(code)
         self.tables.link(code)
         self.tables.optimize()
 

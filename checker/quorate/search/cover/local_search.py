@@ -20,14 +20,15 @@ from quorate.codegen.native.program import WORD, NativeProgram
 from quorate.codegen.packing.buffers import split_words
 from quorate.codegen.units import SystemSource
 from quorate.language.types import NodeType
-from quorate.search.cover.engine.model_code import FUNCTION_NAMES, ModelCode
+from quorate.search.cover.engine.model_code import FUNCTION_NAMES, HAS_NEW, SEEN, ModelCode
 from quorate.search.cover.engine.parts import StateParts
 from quorate.search.cover.engine_setup import (
     TooManyMessagesError,
+    zeros,
 )
 from quorate.search.cover.layout import CoverLayout
 from quorate.search.cover.plan import CoverPlan
-from quorate.search.cover.steps_codegen import COVERAGE_LINK, emit_model_code
+from quorate.search.cover.steps_codegen import emit_model_code
 from quorate.search.pruned_sends import SendCoverage, decode_sends
 
 if TYPE_CHECKING:
@@ -88,8 +89,8 @@ class LocalSearch[Engine: LocalEngine](ABC):
         source = SystemSource(emit_model_code, self.layout.system, self.layout.shapes)
         self._compile = functools.partial(compile_module, source, self._cache_dir, unroll=False)
         self._code = self._compile(quick=True)
-        self._send_plans = plan_coverage(self.layout.system, only_sends=True)
-        self._send_words = (ctypes.c_uint64 * sum(sends.words for sends in self._send_plans))()
+        self._coverage_plans = plan_coverage(self.layout.system)[: len(plan.system.actions)]
+        self._coverage_words = sum(action.words for action in self._coverage_plans)
         possible = 1 + sum(plan.cells[cell].cardinality for cell in plan.channels)
         self._max_room = -(-possible // 64)
 
@@ -104,12 +105,20 @@ class LocalSearch[Engine: LocalEngine](ABC):
     def covers(self, state: Sequence[int]) -> bool:
         """Return True if the stored states stand for a packed state of the model."""
 
-    def _link(self, code: CompiledModule) -> None:
+    def _link(self, code: CompiledModule) -> None:  # noqa: B027 - only stubs share memory
         """Connect the model's code to the memory that it shares with Python."""
-        code.function(COVERAGE_LINK, None, [ctypes.c_uint64])(ctypes.addressof(self._send_words))
+
+    def _coverage_section(self, section: int) -> list[int]:
+        words = self._coverage_words
+        return [self.engine.parts.code.coverage[section * words + word] for word in range(words)]
+
+    def coverage_bounds(self) -> tuple[list[int], list[int]]:
+        """Return the coverage words with the outcomes that runs of the model are known to have, and those with all that
+        runs may have. The search must be complete. It has then run the code of every real step, and perhaps more."""
+        return [0] * self._coverage_words, self._coverage_section(SEEN)
 
     def send_coverage(self) -> Iterator[SendCoverage]:
-        return decode_sends(self.layout.system, self._send_plans, list(self._send_words))
+        return decode_sends(self.layout.system, self._coverage_plans, self._coverage_section(SEEN))
 
     @property
     def memory_bytes(self) -> int:
@@ -118,7 +127,8 @@ class LocalSearch[Engine: LocalEngine](ABC):
     def _start(self, message_room: int) -> None:
         self._link(self._code)
         functions: list[Any] = [self._code.address(name) for name in FUNCTION_NAMES]
-        code = ModelCode(self.layout.local.words, len(self.layout.swaps), _PollPacer(self.poll), *functions)
+        coverage = self._coverage_words, zeros(HAS_NEW * self._coverage_words + 1)
+        code = ModelCode(self.layout.local.words, len(self.layout.swaps), *coverage, _PollPacer(self.poll), *functions)
         self.program = NativeProgram(self.entry_points, self._cache_dir)
         self.engine = self._new_engine(code, min(message_room, self._max_room))
         self.program.on_growth = self._on_growth

@@ -31,10 +31,10 @@ MIN_ROUNDS = 3
 
 @dataclass(frozen=True)
 class Budget:
-    """The numbers of the actions that spend a budget, and the sites of those of its guards that prune."""
+    """The numbers of the actions that spend a budget, and its guards."""
 
     actions: frozenset[int]
-    pruning_sites: frozenset[int]
+    guards: tuple[ir.Guard, ...]
 
 
 @dataclass(frozen=True)
@@ -140,8 +140,7 @@ def _as_budget(system: ir.System, variable: int) -> Budget | None:
     is_only_spent = 3 * len(spendings) == _mentions(system.actions, variable)
     if not (isinstance(kind, IntType) and is_only_spent and len(limits) == 1 and min(limits) <= kind.hi):
         return None
-    sites = frozenset(guard.site for _, guard, _ in spendings if guard.kind == "within")
-    return Budget(frozenset(number for number, _, _ in spendings), sites)
+    return Budget(frozenset(number for number, _, _ in spendings), tuple(guard for _, guard, _ in spendings))
 
 
 def _spendings(action: ir.ActionIR, variable: int) -> Iterator[tuple[ir.Guard, int]]:

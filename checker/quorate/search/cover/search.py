@@ -13,7 +13,7 @@ from quorate.data.covering import RoundObstacle
 from quorate.language.types import NodeType
 from quorate.search.cover.engine.findings import CoverFinding
 from quorate.search.cover.engine.main_loop import CoverEngine
-from quorate.search.cover.engine.model_code import ModelCode
+from quorate.search.cover.engine.model_code import TAKEN_BITS, ModelCode
 from quorate.search.cover.engine.paths import path_to_finding
 from quorate.search.cover.engine.rounds import ACTS_IN_OLD_ROUND, LOWERS_RANK, MAY_STOP_UNSEEN, UNDECIDED_STEP_INVARIANT
 from quorate.search.cover.engine_setup import (
@@ -79,7 +79,7 @@ class CoveringSearch(LocalSearch[CoverEngine]):
         moves = self.engine.moves
         for budget in self.layout.rounds.budgets if self.layout.rounds else ():
             spenders = [action for action in sorted(budget.actions) if moves.fired[action]]
-            if spenders and not all(moves.pruned[site] for site in budget.pruning_sites):
+            if spenders and not all(moves.pruned[guard.site] for guard in budget.guards if guard.kind == "within"):
                 raise CannotSortError(MAY_STOP_UNSEEN, spenders[0])
 
     def _keep_cells(self, cells: int) -> None:
@@ -94,6 +94,16 @@ class CoveringSearch(LocalSearch[CoverEngine]):
         variables = " or ".join(self.round_variables)
         self.round_obstacle = RoundObstacle(ROUND_CAUSES[obstacle], name, plan.span_of(name), variables)
         self.layout.rounds = None
+
+    def coverage_bounds(self) -> tuple[list[int], list[int]]:
+        log = self.engine.moves.outcomes
+        taken = self._coverage_section(TAKEN_BITS)
+        possible = []
+        for word in range(len(taken)):
+            taken[word] |= log.frozen[word] & ~log.reset_dependent[word]
+            if_frozen = log.reset_dependent[word] & log.before_freezing[word]
+            possible.append(taken[word] | log.skipped[word] | if_frozen)
+        return taken, possible
 
     @property
     def findings(self) -> list[CoverFinding]:

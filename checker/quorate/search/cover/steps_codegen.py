@@ -14,7 +14,7 @@ from quorate.codegen import collections, stubs
 from quorate.codegen.context import EmitFrame
 from quorate.codegen.coverage import CoveragePlan, plan_coverage
 from quorate.codegen.llvm.builder import LLVMBuilder, begin_function
-from quorate.codegen.llvm.module import I8, I64, POINTER, VOID, Function, Module, Value, i64
+from quorate.codegen.llvm.module import I8, I64, POINTER, Function, Module, Value, i64
 from quorate.codegen.llvm.words import as_value, copy_words, each_word
 from quorate.codegen.loops import each_value
 from quorate.codegen.packing import access, ranking
@@ -32,9 +32,7 @@ from quorate.search.cover.engine import model_code as abi
 from quorate.search.cover.fairness_groups import GroupNumbering
 from quorate.search.symmetry.transposition_codegen import TranspositionEmitter
 
-COVERAGE_LINK = "link_send_coverage"
-"""The function by which the code receives the address of the coverage words of its sends."""
-_STEP_PARAMETERS = {"state": POINTER, "actor": I64, "message": I64, "output": POINTER, "room": I64}
+_STEP_PARAMETERS = {"state": POINTER, "actor": I64, "message": I64, "output": POINTER, "room": I64, "coverage": POINTER}
 
 
 class StepShapes(NamedTuple):
@@ -53,12 +51,9 @@ class StepShapes(NamedTuple):
 
 def emit_model_code(module: Module, system: ir.System, shapes: StepShapes) -> None:
     numbers = range(len(system.actions))
-    plans = plan_coverage(system, only_sends=True)
-    coverage = module.global_array("send_coverage", 1)
-    link, (address,) = begin_function(module, COVERAGE_LINK, VOID, address=I64)
-    link.store(address, coverage)
-    link.ret_void()
-    steps = [_LocalStepEmitter(module, system, shapes, number, plans[number]).emit() for number in numbers]
+    plans = plan_coverage(system)
+    words = sum(plans[number].words for number in numbers)
+    steps = [_LocalStepEmitter(module, system, shapes, number, plans[number]).emit(words) for number in numbers]
     b, arguments = begin_function(module, "run_steps", I64, **_STEP_PARAMETERS)
     end = b.variable(I64, i64(0))
     for number in numbers:
@@ -120,7 +115,7 @@ class _LocalStepEmitter:
         b, arguments = begin_function(module, f"step_{number}", I64, **_STEP_PARAMETERS, start=I64)
         b.function.attributes.append("noinline")
         self.b = b
-        self.old, self.actor, self.message, self.output, self.room, start = arguments
+        self.old, self.actor, self.message, self.output, self.room, self.coverage, start = arguments
         self.shapes = shapes
         self.number = number
         self.action = system.actions[number]
@@ -135,7 +130,7 @@ class _LocalStepEmitter:
         self.group = b.variable(I64, i64(0))
         self.first_change = abi.SUCCESSOR + layout.words
 
-    def emit(self) -> Function:
+    def emit(self, coverage_words: int) -> Function:
         b = self.b
         key, first = self.shapes.actors[self.number]
         unbound = locals_read(key)
@@ -162,10 +157,20 @@ class _LocalStepEmitter:
             loops.enter_context(each_candidate(self.ctx, self.action.picks))
             self.next_step = loops.enter_context(b.region("outcome"))
             self.emit_step(queue, outcome)
-        self.ctx.coverage.flush(b.inttoptr(b.load(b.module.global_array("send_coverage", 1)), POINTER))
+        self.report_coverage(coverage_words)
         b.ret(self.record.get())
         b.finish()
         return b.function
+
+    def report_coverage(self, words: int) -> None:
+        """Emit code that adds this call's bits to the coverage array, whose sections have `words` words."""
+        b = self.b
+        for word, unseen in enumerate(self.ctx.coverage.unseen, self.ctx.coverage.plan.first_word):
+            seen = b.not_(unseen.get())
+            new = b.and_(seen, b.not_(b.load_at(self.coverage, abi.TAKEN_BITS * words + word)))
+            additions = {abi.SEEN * words + word: seen, abi.NEW * words + word: new, abi.HAS_NEW * words: new}
+            for index, bits in additions.items():
+                b.store_at(self.coverage, index, b.or_(b.load_at(self.coverage, index), bits))
 
     @contextmanager
     def each_message(self, domain: Any) -> Iterator[tuple[PackedRef | None, Value]]:

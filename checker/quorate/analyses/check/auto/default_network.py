@@ -23,6 +23,7 @@ from quorate.analyses.check.auto.related_models import (
 )
 from quorate.analyses.check.auto.relaxation import relaxed_build
 from quorate.analyses.check.auto.work import SECOND
+from quorate.analyses.cover.conditions import decide_coverage, omitted_outcomes, outcomes_in
 from quorate.analyses.cover.refusals import covering_applies
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.compiler import ir
@@ -163,7 +164,15 @@ class DefaultNetworkEngine(CoveringEngine):
                 return replace(item, witness=self.answers[item.name].witness)
             return replace(item, method=self.method)
 
-        return replace(result, properties=PropertyResults(map(as_declared, result.properties)))
+        assert self.run is not None
+        space = self.run.search
+        declared = self.exact.kernel.system
+        # The default network has more runs, so only the exact search shows that an outcome is taken.
+        taken = outcomes_in(declared, self.exact.search.coverage)
+        possible = space.possible | space.taken | omitted_outcomes(declared, space.kernel.system)
+        decided, undecided = decide_coverage(declared, taken, possible)
+        properties = PropertyResults(map(as_declared, result.properties))
+        return replace(result, properties=properties, coverage=decided, undecided_coverage=undecided)
 
     def advise(self, advice: SizeAdvice) -> SizeAdvice:
         if self._obstacle is not None:

@@ -11,7 +11,7 @@ from quorate.search.cover.convergence.local_graph import LocalGraph, LocalNode
 from quorate.search.cover.convergence.runs import RunSearch
 from quorate.search.cover.engine.main_loop import CoverEngine
 from quorate.search.cover.engine_setup import TooManyMessagesError
-from quorate.search.cover.local_search import WORK_PER_SLICE
+from quorate.search.cover.local_search import WORK_PER_SLICE, LocalSearch
 from quorate.search.cover.search import CoveringSearch
 
 
@@ -26,6 +26,8 @@ class LocalGraphSearch(CoveringSearch):
         *(RunSearch.aim, RunSearch.start, RunSearch.run, RunSearch.found_steps),
     )
     may_use_rounds = False
+    coverage_bounds = LocalSearch.coverage_bounds
+    """The graph merges the messages of different runs, so its steps need not be real."""
 
     def _start(self, message_room: int) -> None:
         super()._start(message_room)

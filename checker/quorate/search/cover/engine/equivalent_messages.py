@@ -30,7 +30,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from quorate.codegen.native.primitives import Words, clear_words, set_bits, words_from, words_of
+from quorate.codegen.native.primitives import Words, clear_words, reinterpret, set_bits, words_from, words_of
 from quorate.codegen.native.tables import EQUAL, WordTable, add_bit, add_bits, compare_words, has_bit, is_subset
 from quorate.search.cover.engine.antichains import Antichain
 from quorate.search.cover.engine.liveness_facts import FactSet, FactSets
@@ -173,6 +173,7 @@ class MessageLearner:
         """Return True if a message acts in a local state. Otherwise add its replies to the set that is being built."""
         code = self.parts.code
         end = self.moves.rounds.list_steps(local.bits, local.view.actor, message)
+        bits = self.moves.outcomes.pop()
         position = 0
         while position < end:
             record = words_from(code.output, position)
@@ -186,6 +187,7 @@ class MessageLearner:
                 if not has_bit(self.maskable, reply):
                     return True
                 self.sets.add(message, reply)
+        self.moves.outcomes.note_idle_probe(bits, self.moves.is_frozen(local))
         return False
 
     def _changes_state(self, local: LocalState, record: Words) -> bool:
@@ -209,13 +211,26 @@ class MessageLearner:
         for word in range(self.parts.message_words):
             for bit in set_bits(local.view.actor.inbox[word] & self.maskable[word]):
                 message = 64 * word + bit
-                if not facts.classes.is_alone(message) and self._describe_steps(local, message):
-                    item = self.first_with_steps.item(words_of(self.question), len(self.question))
-                    if item.value is None:
-                        item.value = self.parts.messages[message]
-                    self.partitions.labels[message] = item.value.number
+                if not facts.classes.is_alone(message):
+                    self._label(local, message)
         self.first_with_steps.clear()
         facts.classes = self.partitions.split(facts.classes)
+
+    def _label(self, local: LocalState, message: int) -> None:
+        """Label a message with the first one that has the same steps, unless it has none."""
+        outcomes = self.moves.outcomes
+        has_steps = self._describe_steps(local, message)
+        bits = outcomes.pop()
+        if not has_steps:
+            outcomes.note_idle_probe(bits, self.moves.is_frozen(local))
+            return
+        item = self.first_with_steps.item(words_of(self.question), len(self.question))
+        if item.value is None:
+            item.value = self.parts.messages[message]
+            item.value.outcomes = reinterpret(bits)
+        self.partitions.labels[message] = item.value.number
+        first_bits: Words = reinterpret(item.value.outcomes)
+        outcomes.add_difference(outcomes.skipped, bits, first_bits)
 
     def _describe_steps(self, local: LocalState, message: int) -> bool:
         """Write to `question` all that the search observes of a message's steps. Return False if that is nothing."""

@@ -21,14 +21,17 @@ LENGTH, OUTCOME, ACTION, GROUP, SITE, SUCCESSOR = range(6)
 TAKEN, PRUNED, FAILED = range(3)
 # The values of a condition. A runtime error is FIRST_SITE plus its site.
 FALSE, TRUE, FIRST_SITE = range(3)
+# The sections of the coverage array. The code adds its bits to SEEN, and to NEW unless they are among the TAKEN_BITS.
+# The last section is one word, which is zero while NEW is empty.
+SEEN, TAKEN_BITS, NEW, HAS_NEW = range(4)
 
 
 @dataclass
 class ModelCode:
     """The functions of a model, on local states of `words` words.
 
-    * `run_steps(state, actor, message, output, room)` writes a record for each step in which an actor receives the
-      message, or receives none. It returns the length of all records, even if they exceed the room.
+    * `run_steps(state, actor, message, output, room, coverage)` writes a record for each step in which an actor
+      receives the message, or receives none. It returns the length of all records, even if they exceed the room.
     * `may_receive(actor, message)` is false if there is no such step in any state.
     * `evaluate(number, old, new)` evaluates a property or a constraint.
     * `transpose_state(state, swap)` and `transpose_message(message, swap)` swap two adjacent nodes.
@@ -37,8 +40,10 @@ class ModelCode:
 
     words: int
     swaps: int
+    coverage_words: int
+    coverage: Words
     poll: Callable[[], int]
-    run_steps: Callable[[Words, int, int, Words, int], int]
+    run_steps: Callable[[Words, int, int, Words, int, Words], int]
     may_receive: Callable[[int, int], bool]
     evaluate: Callable[[int, Words, Words], int]
     transpose_state: Callable[[Words, int], None]
@@ -51,11 +56,11 @@ class ModelCode:
 
     def list_steps(self, state: Words, actor: int, message: int) -> int:
         """Write the records of the steps to `output`, and return their total length."""
-        length = self.run_steps(state, actor, message, self.output, self.room)
+        length = self.run_steps(state, actor, message, self.output, self.room, self.coverage)
         if length > self.room:
             self.output = new_words(2 * length + 1)
             self.room = 2 * length
-            self.run_steps(state, actor, message, self.output, self.room)
+            self.run_steps(state, actor, message, self.output, self.room, self.coverage)
         self.calls += 1
         self.spend(1 + length // 8)
         return length

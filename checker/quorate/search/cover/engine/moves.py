@@ -43,6 +43,7 @@ from quorate.search.cover.engine.model_code import (
     SUCCESSOR,
     TAKEN,
 )
+from quorate.search.cover.engine.outcomes import OutcomeLog
 from quorate.search.cover.engine.parts import CoverState, KeyView, StateParts, TallySet
 from quorate.search.cover.engine.rounds import RoundOrder
 
@@ -149,6 +150,7 @@ class MoveFinder:
 
     parts: StateParts
     rounds: RoundOrder
+    outcomes: OutcomeLog
     fired: list[int]
     pruned: list[int]
     inbox: Words
@@ -296,6 +298,9 @@ class MoveFinder:
                     view = self.parts.view_image(self.parts.views[numbers >> 32], swap)
                     self.description.append(view.number << 32 | self.parts.value_image(numbers & LOW_HALF, swap))
 
+    def is_frozen(self, local: LocalState) -> bool:
+        return len(self.rounds.ranks) > 0 and self.rounds.is_frozen(local.view.actor.number, local.bits)
+
     def deliver_new(self, local: LocalState, inbox: Words) -> None:
         for word in range(self.parts.message_words):
             for bit in set_bits(inbox[word] & ~local.delivered[word]):
@@ -305,6 +310,7 @@ class MoveFinder:
     def _deliver(self, local: LocalState, message: int) -> None:
         code = self.parts.code
         end = self.rounds.list_steps(local.bits, local.view.actor, message)
+        self.outcomes.note_delivery(self.is_frozen(local))
         position = 0
         while position < end:
             record = words_from(code.output, position)

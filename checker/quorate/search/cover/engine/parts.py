@@ -115,12 +115,14 @@ class CoverState:
 
 @dataclass
 class SentMessage:
-    """`orbit` is the first of the symmetric messages. Its `last_round` is the latest in which any of them is sent."""
+    """`orbit` is the first of the symmetric messages. Its `last_round` is the latest in which any of them is sent.
+    `outcomes` is scratch space of `MessageLearner`, for the address of some coverage bits."""
 
     number: int
     code: int
     orbit: int = 0
     last_round: int = 0
+    outcomes: int = 0
     images: list[int] = field(default_factory=list)
 
 

@@ -44,8 +44,8 @@ class RankedReceipt:
 
 @dataclass
 class RoundConditions:
-    """`keep_cells(cells)` restarts the search without resetting the cells of a bitmask. `reset`, `question` and
-    the lists of steps are scratch space."""
+    """`keep_cells(cells)` restarts the search without resetting the cells of a bitmask. `reset`, `question`,
+    the lists of steps and their coverage `real_bits` are scratch space."""
 
     parts: StateParts
     moves: MoveFinder
@@ -55,6 +55,7 @@ class RoundConditions:
     receipts: list[RankedReceipt] = field(default_factory=list)
     receipt_table: WordTable[RankedReceipt] = field(default_factory=WordTable)
     real_steps: list[int] = field(default_factory=list)
+    real_bits: Words = field(default_factory=lambda: Words([0]))
     reset_steps: list[int] = field(default_factory=list)
     question: Words = field(default_factory=lambda: Words([0, 0]))
     needed_cells: int = 0
@@ -99,11 +100,17 @@ class RoundConditions:
     def _probe(self, local: LocalState, rank: ActorRank, message: int) -> None:
         code = self.parts.code
         end = self._list_raising_steps(local, local.bits, message, self.real_steps)
+        outcomes = self.moves.outcomes
+        self.real_bits = outcomes.pop()
+        outcomes.add(outcomes.before_freezing, self.real_bits)
+        acts = False
         position = 0
         while position < end:
             record = words_from(code.output, position)
             position += record[LENGTH]
-            self._note_receipt(local, rank, message, record)
+            acts |= self._note_receipt(local, rank, message, record) == ACTS
+        if not acts:
+            outcomes.add(outcomes.skipped, self.real_bits)
         unneeded = ~self.needed_cells
         if not self._may_reset(local, message, unneeded):
             culprits = 0
@@ -127,6 +134,8 @@ class RoundConditions:
         if compare_words(self.reset, local.bits, words) == EQUAL:
             return True
         self._list_raising_steps(local, self.reset, message, self.reset_steps)
+        outcomes = self.moves.outcomes
+        outcomes.add_difference(outcomes.reset_dependent, self.real_bits, outcomes.pop())
         count = len(self.real_steps)
         if count != len(self.reset_steps):
             return False
@@ -151,7 +160,8 @@ class RoundConditions:
                         steps.append(record[index])
         return end
 
-    def _note_receipt(self, local: LocalState, rank: ActorRank, message: int, record: Words) -> None:
+    def _note_receipt(self, local: LocalState, rank: ActorRank, message: int, record: Words) -> int:
+        """Add a step to the `receipts`, and return its kind."""
         words = self.parts.code.words
         kind = record[OUTCOME]
         site = 0
@@ -164,7 +174,7 @@ class RoundConditions:
             if record[LENGTH] == SUCCESSOR + words and compare_words(after, local.bits, words) == EQUAL:
                 kind = IS_IDLE
         if self._is_counted(kind, record[ACTION], site):
-            return
+            return kind
         orbit = self.parts.messages[message].orbit
         self.question[0] = orbit << 32 | record[ACTION]
         self.question[1] = site << 32 | kind
@@ -174,3 +184,4 @@ class RoundConditions:
             self.receipts.append(item.value)
         elif rank.of(after) < item.value.rank:
             item.value.rank = rank.of(after)
+        return kind

@@ -53,13 +53,13 @@ class JoinSearch(LocalSearch[JoinEngine]):
         return self._membership.covers(*self._arguments(state))
 
     def send_coverage(self) -> Iterator[SendCoverage]:
-        words = [0] * len(self._send_words)
+        words = [0] * self._coverage_words
         for effect in self.engine.prober.effects[:]:
-            plan = self._send_plans[effect.action]
-            for word in range(plan.words if effect.is_tried else 0):
+            plan = self._coverage_plans[effect.action]
+            for position, word in enumerate(plan.words_with_sends if effect.is_tried else (), effect.count):
                 # The second bit of a send says that its step was pruned.
-                words[plan.first_word + word] |= effect.changes[effect.count + word] << (not effect.is_taken)
-        return decode_sends(self.layout.system, self._send_plans, words)
+                words[plan.first_word + word] |= effect.changes[position] << (not effect.is_taken)
+        return decode_sends(self.layout.system, self._coverage_plans, words)
 
 
 class LearningJoinSearch(LearningSearch[JoinEngine], JoinSearch):
