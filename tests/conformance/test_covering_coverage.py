@@ -188,7 +188,6 @@ class BudgetRunsOutLate(Terms):
         require(self.term[p] == 1 and self.has_begun[p])
         require(self.spent < 1)
         self.spent += 1
-        self.term[p] = 2
 
 
 class LoopEndsEarly(Model):

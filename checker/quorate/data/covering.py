@@ -88,3 +88,4 @@ class Covering:
     is_shortest: bool
     round_variables: tuple[str, ...] = ()
     round_obstacle: RoundObstacle | None = None
+    is_complete: bool = False

@@ -215,4 +215,5 @@ class JoinedSpace(CoveredSpace):
             needless_capacities=(),
             confirmed=self.confirmed,
             is_shortest=self.traces.is_shortest,
+            is_complete=self.is_complete,
         )

@@ -75,9 +75,6 @@ class CheckCommand:
         if self.options.reduce and self.options.coverage:
             message = "--reduce cannot be used with --coverage: a reduction does not preserve coverage"
             raise UsageError(message, hint="leave out --reduce or --coverage")
-        if self.options.strategy in ("cover", "auto") and self.options.coverage:
-            message = f"--strategy {self.options.strategy} cannot be used with --coverage: it does not take every step"
-            raise UsageError(message, hint="leave out --coverage, or use --strategy exact")
         is_quiet = self.options.quiet and not self.options.is_json
         hides_z3 = (is_quiet or self.options.format == "junit") and self.options.report is None
         if self.options.z3_time is None and (grid.swept or hides_z3):

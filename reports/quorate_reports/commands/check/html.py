@@ -24,7 +24,7 @@ from quorate_reports.commands.check.plots import depth_histogram, proportion_bar
 from quorate_reports.html.jinja_env import embedded_json, render_page
 from quorate_reports.html.provenance import describe_provenance
 from quorate_reports.html.traces import build_trace_views
-from quorate_reports.text.coverage import suspicious_conditions
+from quorate_reports.text.coverage import UNDECIDED_NOTE, describe_untaken_actions, suspicious_conditions
 from quorate_reports.text.details import detailed_verdict, verdict_remark
 from quorate_reports.text.proof_scope import format_limits
 from quorate_reports.text.properties import DELIVERY_NOTE, doc_summary, group_properties
@@ -128,7 +128,10 @@ def check_to_html(
         # The table adds nothing if the only property is already shown with its trace.
         has_table=len(rows) > 1 or any(not row.trace or row.z3 or row.remarks for row in rows),
         has_z3=any(item.proof for item in listed),
-        actions=_action_rows(result),
+        actions=_action_rows(result) if result.has_exact_counts else [],
+        untaken=describe_untaken_actions(result),
+        undecided_note=UNDECIDED_NOTE if result.undecided_coverage else "",
+        has_counts=result.has_exact_counts,
         cuts=[(cut.count, bound_location(cut), printable(cut.condition)) for cut in result.cuts],
         conditions=_condition_rows(result),
         is_partial=result.states.left_on_queue > 0,
@@ -250,10 +253,10 @@ def _action_rows(result: CheckResult) -> list[ActionRow]:
 def _condition_rows(result: CheckResult) -> list[ConditionRow]:
     return [
         ConditionRow(
-            suspicion=point.suspicion or "",
+            suspicion=gap,
             tone="quiet" if point.suspicion == "never false" else "warn",
             place=f"{PurePath(point.span.path).name}:{point.span.line}",
             text=printable(f"{point.kind}: {point.condition}"),
         )
-        for point in suspicious_conditions(result)
+        for gap, point in suspicious_conditions(result)
     ]

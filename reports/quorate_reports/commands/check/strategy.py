@@ -18,8 +18,6 @@ if TYPE_CHECKING:
 def chosen_strategy(options: CheckOptions) -> Strategy:
     if options.strategy is not None:
         return options.strategy
-    if options.coverage:
-        return "exact"
     return default_strategy(
         max_states=options.max_states,
         max_depth=options.max_depth,
