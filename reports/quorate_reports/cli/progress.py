@@ -128,7 +128,7 @@ def format_progress(progress: Progress | Walks) -> str:
         return f"{pluralize(progress.distinct, 'initial state')}, {tried}, {memory}, {elapsed}"
     if progress.covering_round is not None:
         states = f"{pluralize(progress.distinct, 'stored state')}, {progress.left_on_queue:,} on queue"
-        return f"covering, pass {progress.covering_round}: {states}, {memory}, {elapsed}"
+        return f"{progress.engine}, pass {progress.covering_round}: {states}, {memory}, {elapsed}"
     disk = ""
     if progress.disk_bytes is not None and progress.disk_free is not None:
         disk = f", {format_bytes(progress.disk_bytes)} on disk ({format_bytes(progress.disk_free)} free)"

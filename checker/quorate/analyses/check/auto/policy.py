@@ -12,12 +12,13 @@ import time
 from collections.abc import Callable
 from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from quorate.analyses.check.auto.work import SECOND, CoverMeter, SearchMeter
 from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.reasons.size_advice import SizeAdvice
-from quorate.data.results import CheckResult, PropertyResult
+from quorate.data.results import CheckResult, Progress, PropertyResult
 from quorate.data.verdict import Inconclusive, Violated, worst_verdict
 from quorate.search.exploration import SearchRun
 from quorate.search.limits import StopAtLimit, run_until_stopped
@@ -86,6 +87,8 @@ class Portfolio:
 
     def run(self) -> CheckResult:
         self.exact.search.on_block = self._between_blocks
+        if (on_progress := self.exact.options.on_progress) is not None:
+            self.exact.options = replace(self.exact.options, on_progress=partial(self._report_leader, on_progress))
         if self.exact.options.strategy == "auto" and (finder := self.exact.search.symmetry_finder) is not None:
             finder.reports_suspects = False
         with self.stack:
@@ -102,6 +105,21 @@ class Portfolio:
             assert self.winner is not None
             engine, run = self.winner
             return engine.complete(self.conclude(run))
+
+    def _report_leader(self, on_progress: Callable[[Progress], None], progress: Progress) -> None:
+        """Report the counts of an engine that is deeper than the exact search, since it will likely finish first."""
+        leaders = (engine.progress for engine in self.engines or () if engine.is_running and engine.is_reducing)
+        if not self.is_alone and (leader := next(leaders, None)) is not None:
+            # The time, the memory and the notes concern the whole check.
+            progress = replace(
+                leader,
+                seconds=progress.seconds,
+                memory_bytes=progress.memory_bytes,
+                symmetry_breaks=progress.symmetry_breaks,
+                advice=progress.advice,
+                seconds_in_python=progress.seconds_in_python,
+            )
+        on_progress(progress)
 
     def _with_advice(self, result: CheckResult) -> CheckResult:
         if not isinstance(result.verdict, Inconclusive) or not self.exact.options.with_advice:

@@ -9,7 +9,7 @@ from typing import ClassVar
 
 from quorate.analyses.cover.space import CoverRun
 from quorate.data.reasons.size_advice import SizeAdvice
-from quorate.data.results import CheckResult, PropertyResult, SideMethod
+from quorate.data.results import CheckResult, Progress, PropertyResult, SideMethod
 from quorate.data.verdict import Inconclusive
 from quorate.host.deadline import MIN_SECONDS
 from quorate.search.exploration import Exploration
@@ -30,6 +30,8 @@ class SideEngine:
         self.is_alone = False
         self.is_reducing = False
         """True if it has searched deeper than the exact search, which is faster per state."""
+        self.progress: Progress | None = None
+        """The counts of an exhaustive engine after its latest turn."""
         self.memory_bytes = 0
         self.is_crowded_out = False
         """True if it ran out of memory while the exact search held a part of it."""
