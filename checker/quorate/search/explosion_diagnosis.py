@@ -6,14 +6,18 @@ truncated, or a network that retains unread messages.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
+from typing import Any
 
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.packing.buffers import join_words
+from quorate.codegen.packing.codec import decode_at
 from quorate.codegen.packing.layout import occupied_bits
 from quorate.data.results import Growth
 from quorate.language.model import Model
 from quorate.language.transform.generated_steps import step_label, variable_label
+from quorate.language.types import NetworkType, NetworkValue
 from quorate.search.engine import ExactSearch
 
 STATES_PER_SAMPLE = 1_000
@@ -22,7 +26,7 @@ EARLY_STATES = 10_000
 """Most variables take a second value within this many states."""
 
 
-def variable_growth(search: ExactSearch) -> tuple[Growth, ...]:
+def variable_growth(search: ExactSearch, model: Model) -> tuple[Growth, ...]:
     """Return each variable's number of distinct values by depth, starting with the variable that has the most. Values
     are counted in samples of evenly spaced levels, including the last."""
     last = max(0, len(search.levels) - 1)
@@ -31,10 +35,34 @@ def variable_growth(search: ExactSearch) -> tuple[Growth, ...]:
     depths, sizes = tuple(level + 1 for level in levels), tuple(map(len, samples))
     counts = [dict(_count_distinct_values(search, sample)) for sample in samples]
     rows = [
-        Growth(name, depths, tuple(count[name] for count in counts), sizes)
+        Growth(
+            name,
+            depths,
+            tuple(count[name] for count in counts),
+            sizes,
+            variable_label(model, name),
+            _count_by_message_type(search.kernel, model, name, samples[-1]),
+        )
         for name, _ in search.kernel.system.variables
     ]
     return tuple(sorted(rows, key=lambda row: -max(row.values)))
+
+
+def _count_by_message_type(kernel: Kernel, model: Model, name: str, sample: list[int]) -> tuple[tuple[str, int], ...]:
+    """Return how many values a network takes if it is restricted to each of its message types, largest first."""
+    network = model._meta.variables.get(name)
+    if not isinstance(network, NetworkType) or len(network.union.options) < 2:
+        return ()
+    kind = dict(kernel.system.variables)[name]
+    values: dict[str, set[tuple[Any, ...]]] = {option.describe(): set() for option in network.union.options}
+    for contents in {decode_at(kind, state, kernel.layout.offsets[name]) for state in sample}:
+        # Equal contents list their messages in the same order, and so do their parts.
+        messages = defaultdict(list)
+        for message in NetworkValue(network, contents):
+            messages[message._type.describe()].append(message)
+        for option, seen in values.items():
+            seen.add(tuple(messages[option]))
+    return tuple(sorted(((option, len(seen)) for option, seen in values.items()), key=lambda item: -item[1]))
 
 
 def describe_widest_variable(search: ExactSearch, model: Model | None = None) -> str:

@@ -319,7 +319,7 @@ def _write_no_violation(page: TextPage, result: CheckResult, *, verbose: bool) -
         declared = (growth for growth in result.growth if growth.label == growth.variable)
         largest = max(declared, key=lambda growth: growth.values[-1], default=None)
         if largest is not None and largest.values[-1] > 1:
-            lines.append(printable(describe_note(LargestVariable(largest.variable))))
+            lines.append(printable(describe_note(LargestVariable(largest.variable, largest.by_message))))
     if lines:
         page.blank()
     for line in lines:

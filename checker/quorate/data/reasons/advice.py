@@ -104,9 +104,10 @@ class SuggestInvariant:
 
 @dataclass(frozen=True)
 class LargestVariable:
-    """The variable with the most distinct values in a sample of the deepest states."""
+    """The variable with the most distinct values in a sample of the deepest states. See `Growth.by_message`."""
 
     variable: str
+    by_message: tuple[tuple[str, int], ...] = ()
 
 
 @dataclass(frozen=True)
@@ -195,8 +196,10 @@ def describe_note(note: AdviceNote) -> str:
             return f"The resumed search uses {stored}. A new search would use {defaults}."
         case SuggestInvariant(variable):
             return EXAMPLE_INVARIANT.format(variable)
-        case LargestVariable(variable):
-            return f"{variable} has the most distinct values. To shrink the state space, see {GUIDE}"
+        case LargestVariable(variable, by_message):
+            counts = ", ".join(f"{name} {count:,}" for name, count in by_message if count > 1)
+            split = f" (by message type, in a sample: {counts})" if counts else ""
+            return f"{variable} has the most distinct values{split}. To shrink the state space, see {GUIDE}"
         case TemporalNotSimulated(properties):
             return f"Not checked: {join_names(properties)} (temporal properties need `quorate check`)"
         case SuggestProve():
