@@ -8,7 +8,6 @@ author who had not seen the checker's source, and who never ran `quorate test`.
 
 from __future__ import annotations
 
-import json
 import subprocess
 import sys
 import tempfile
@@ -47,8 +46,8 @@ def run_refactorings(sample: dict[str, Any], folder: Path) -> Iterator[tuple[dic
         run("git", *identity, *arguments).check_returncode()
     for refactoring in sample["refactoring"]:
         write(refactoring["edits"])
-        result = run(QUORATE, "test", "--workers=1", "--format=json")
-        yield refactoring, result.returncode, json.loads(result.stdout)["headline"]
+        result = run(QUORATE, "test", "--workers=1", "--format=markdown")
+        yield refactoring, result.returncode, result.stdout.partition("\n")[0].strip("# ")
 
 
 def main(models: list[str]) -> None:

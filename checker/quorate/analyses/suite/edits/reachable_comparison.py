@@ -25,6 +25,7 @@ from quorate.compiler.compile import compile_actions
 from quorate.compiler.fallback import Fallback
 from quorate.data.errors import LoadError, ParameterError, UsageError
 from quorate.data.nouns import pluralize
+from quorate.data.results import Covered
 from quorate.data.trace import Trace
 from quorate.execution.divergence.lockstep import initial_states
 from quorate.host.deadline import Deadline, DeadlineExceeded
@@ -37,6 +38,7 @@ from quorate.search.exploration import Exploration, SearchRun, search_kernel
 from quorate.search.limits import Limits, default_memory_limit
 from quorate.search.options import SearchOptions
 from quorate.search.results import Violation
+from quorate.search.verdicts import condition_coverage
 from quorate.smt.values import CannotEncode
 
 WALK_BLOCKS = 8
@@ -188,7 +190,7 @@ class _ProductSearch:
             block = WalkBlock(number * WALKS_PER_BLOCK, WALKS_PER_BLOCK, starts)
             results = walker.run_block(block, self.deadline)
             self.deadline.check()
-            self._note_lines(kernel, decode_coverage(kernel.coverage_plans, list(results.coverage)))
+            self._note_lines(kernel, _conditions(kernel, results.coverage))
             # Any other failure is the concern of the hunt.
             if (event := results.failure) and event.violation.site == build.difference_site:
                 return _describe(build, kernel, walker.replay_walk(block, event.walk, event.steps), event.violation)
@@ -209,16 +211,20 @@ class _ProductSearch:
                     raise UsageError("its search has failed")
                 # The new version's own steps have passed, so an error is one of the old version.
                 return _describe(run.build, run.kernel, run.search.path_to(violation.state), violation)
+            words = run.search.coverage
             self._note_lines(
-                run.kernel,
-                decode_coverage(run.kernel.coverage_plans, run.search.coverage) if run.search.coverage else (),
+                run.kernel, _conditions(run.kernel, words) if words else chain(*run.search.bounded_coverage())
             )
         return None
 
-    def _note_lines(self, kernel: Kernel, coverage: Iterable[tuple[int, bool, bool]]) -> None:
-        sites = (kernel.system.sites[site] for site, was_true, _ in coverage if was_true)
-        ran = {(site.span.path, site.span.line) for site in sites if site.kind == ir.LINE}
+    def _note_lines(self, kernel: Kernel, conditions: Iterable[Covered]) -> None:
+        markers = {site.span for site in kernel.system.sites if site.kind == ir.LINE}
+        ran = {(item.span.path, item.span.line) for item in conditions if item.was_true and item.span in markers}
         self.unrun = [line for line in self.unrun if (line.path, line.line) not in ran]
+
+
+def _conditions(kernel: Kernel, words: Sequence[int]) -> Iterable[Covered]:
+    return condition_coverage(kernel.system, decode_coverage(kernel.coverage_plans, list(words)))
 
 
 def _describe(build: _ProductBuild, kernel: Kernel, path: Sequence[PackedState], failure: Violation) -> StepDifference:
