@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from quorate.data.trace import Trace
+from quorate.language.derived.unmonitored import without_monitor
 from quorate.language.fair_loss import has_implicit_loss
 from quorate.language.model import Model, derive_model, with_history
 
 
 def model_for_trace(model: Model, trace: Trace) -> Model:
-    """Return the model with its loss steps and its history variables, if `trace` has any."""
+    """Return the model with its loss steps, its history variables and its monitor, if `trace` has any."""
+    if "has_linearization" not in trace.steps[0].state:
+        model = without_monitor(model)
     model = with_losses_of(model, trace)
     declared = map(type(model)._meta.lookup, trace.steps[0].state)
     if any(getattr(entry, "_is_history", False) for entry in declared):

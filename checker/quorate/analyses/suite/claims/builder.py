@@ -41,6 +41,7 @@ from quorate.data.verdict import (
     describe_stopping,
     stopping_actions,
 )
+from quorate.language.derived.unmonitored import without_monitor
 from quorate.language.inspection.scope_limits import fixed_limits
 from quorate.language.model import Model
 
@@ -156,7 +157,9 @@ class _PropertyClaims:
         is_reduced = isinstance(check, SearchCheck) and check.reduce
         if self.outcome.exit_code != Exit.HOLDS or is_reduced or not check.origin.has_baseline:
             return []
+        source = self.source
         if isinstance(check, ProofCheck):
+            source = source.shared(without_monitor(source.model))
             evidence = EvidenceKind.PROVED
             scope = replace(min(passing, key=lambda claim: len(claim.scope.free)).scope, fairness=())
         else:
@@ -164,7 +167,7 @@ class _PropertyClaims:
             scope = replace(self.scope, bounds=self._bounds)
         return [
             SuiteClaim(check.model, subject, evidence, scope, ASSERTION)
-            for subject in self.source.assertions()
+            for subject in source.assertions()
             if rule_of(subject.name) not in check.waived
         ]
 

@@ -40,6 +40,7 @@ from quorate.host.bug_log import SuppressQuorateError, log_if_bug
 from quorate.host.cache import NO_RESULTS, ResultStore
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.host.optional_step import OptionalStep
+from quorate.language.derived.unmonitored import has_monitor, without_monitor
 from quorate.language.inspection.scope_limits import fixed_limits
 from quorate.language.model import Model, with_history
 from quorate.language.properties.base import Property
@@ -152,6 +153,8 @@ class _ClassExaminer:
         check = item.outcome.check
         check = replace(check, parameters={**check.parameters, **{name: str(value) for name, value in sizes}})
         old, new = self._load_old(check), check.load_instance()
+        # A new monitor only observes, so the statements that feed it are no edit.
+        new = new if has_monitor(old) else without_monitor(new)
         values = [{name: str(value) for name, value in model._meta.parameter_values.items()} for model in (old, new)]
         if any(values[1].get(name, value) != value for name, value in values[0].items()):
             raise LoadError("a parameter has another default")

@@ -15,6 +15,7 @@ from typing import Any
 from quorate.analyses.suite.claim import Fingerprinted
 from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.language.actions import require, within
+from quorate.language.derived.unmonitored import without_idle_calls
 from quorate.language.model import Model
 from quorate.language.source.locations import find_declaration, is_generated_path
 from quorate.language.source.parse_cache import parse_file
@@ -71,7 +72,7 @@ class FunctionSource(StepSource):
     def _normalize(self, function: FunctionType) -> tuple[ast.FunctionDef, None]:
         tree = self.tree(function)
         assert tree is not None
-        return tree, None
+        return without_idle_calls(self.model, tree), None
 
     def _describe_function(self, code: FunctionType) -> ModelFunction:
         tree, _ = self._normalize(code)
