@@ -13,7 +13,7 @@ import enum
 import itertools
 import random
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from types import FunctionType
@@ -44,7 +44,9 @@ CHOICES_PER_ATTEMPT = 4
 class DetectorFinder:
     """The lines and the values that walks reach in the searches whose states a suite's baseline records."""
 
-    def __init__(self, checks: Sequence[SuiteCheck]) -> None:
+    def __init__(
+        self, checks: Sequence[SuiteCheck], load: Callable[[SuiteCheck], Model] = SuiteCheck.load_instance
+    ) -> None:
         self._lines: set[tuple[str, int]] = set()
         self._values: dict[int, dict[tuple[str, ...], set[Any]]] = defaultdict(lambda: defaultdict(set))
         """The values of each field of a variable, by the identity of its declaration, which subclasses share."""
@@ -56,7 +58,7 @@ class DetectorFinder:
         searches = [check for check in searches if not check.is_big and not check.reduce]
         for check in searches:
             with SuppressQuorateError(), StepBudget():
-                self._models.append(check.load_instance())
+                self._models.append(load(check))
                 self._walk(self._models[-1], ATTEMPTS_PER_SUITE // len(searches))
 
     def select(self, outcome: CheckOutcome) -> StepCode:
@@ -69,7 +71,7 @@ class DetectorFinder:
         detectors = [
             variable
             for variable in outcome.code.detectors
-            if not self._varies(model, variable.name)
+            if not self.varies(model, variable.name)
             or not (variable.name in source.inputs() or isinstance(model._declared[variable.name], Network))
             or any(dormant[action] & {variable.name, None} for action in variable.steps)
         ]
@@ -113,7 +115,7 @@ class DetectorFinder:
             if old != new:
                 self._changed.add((variable, path))
 
-    def _varies(self, model: Model, name: str) -> bool:
+    def varies(self, model: Model, name: str) -> bool:
         """Return True if each field of a variable has changed, and has had every value if it is an enum."""
         if name not in model._meta.variables:
             # A search omits history variables.

@@ -7,11 +7,9 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Any
 
-from quorate.analyses.suite.claim import Fingerprinted
 from quorate.analyses.suite.claims.code_comparison import CodeComparison
 from quorate.analyses.suite.claims.edit_findings import ActionEdit
 from quorate.analyses.suite.edits.action_equivalence import StepComparison, StepRelation, compare_action
-from quorate.analyses.suite.edits.detector_variables import true_detectors
 from quorate.analyses.suite.edits.function_edits import EditedFunction, SourcePair, with_helpers_attached
 from quorate.analyses.suite.edits.functions import FunctionRoles, FunctionSource, ModelFunction
 from quorate.analyses.suite.edits.shared_state import InstancePair, OtherTypesError
@@ -52,8 +50,8 @@ class ChangedActions:
     """The changed actions of a class that has the checked `instances`, the smallest first.
 
     `proof_instances` returns the instance of each proof for any size, with its free parameters raised to a value.
-    `subjects` are those of the recorded claims. Without `at_every_size`, the counts of the searches are left to show
-    a difference that only some sizes have.
+    `find_detectors` selects among those that the baseline lists. Without `at_every_size`, the counts of the searches
+    are left to show a difference that only some sizes have.
     """
 
     def __init__(
@@ -61,7 +59,7 @@ class ChangedActions:
         code: CodeComparison,
         instances: Sequence[CheckedInstance],
         proof_instances: Callable[[int, Collection[str]], Sequence[CheckedInstance]],
-        subjects: set[Fingerprinted],
+        find_detectors: Callable[[Model, Collection[str]], set[str]],
         deadline: Deadline,
         *,
         at_every_size: bool,
@@ -75,7 +73,7 @@ class ChangedActions:
         self.new_bodies = _action_bodies(new)
         listed = {detector.name for detector in code.old.detectors}
         try:
-            detectors = true_detectors(old, listed, subjects)
+            detectors = find_detectors(old, listed)
         except LoadError:
             detectors = listed.intersection(old._meta.variables)
         self.detectors = {name: code.renamed_variables.get(name, name) for name in detectors}

@@ -6,7 +6,7 @@ A baseline lists every variable that its walks have not vouched for, which can i
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from quorate.analyses.suite.claim import Fingerprinted
 from quorate.compiler import ir
@@ -16,9 +16,12 @@ from quorate.language.model import Model
 from quorate.language.types import BoolType, EnumType, NetworkType, Type
 
 
-def true_detectors(model: Model, listed: Collection[str], subjects: Collection[Fingerprinted]) -> set[str]:
+def true_detectors(
+    model: Model, listed: Collection[str], subjects: Collection[Fingerprinted], varies: Callable[[str], bool]
+) -> set[str]:
     """Return the `listed` variables that record rather than decide, given the `subjects` of the recorded claims.
 
+    A variable `varies` if runs give it every value of its flags and enums.
     Raises LoadError if the model does not compile.
     """
     claimed = {name for subject in subjects for name in subject.variables}
@@ -26,6 +29,8 @@ def true_detectors(model: Model, listed: Collection[str], subjects: Collection[F
     # Other history variables serve only the lemmas of a proof.
     candidates = {name for name in kinds if name in claimed or not model._declared[name]._is_history}
     flags = {name for name in _sole_inputs(model, listed, subjects) & candidates if _may_hold_flag(kinds[name])}
+    # A flag has a value that no run gives it.
+    flags = {name for name in flags if not varies(name)}
     if flags == candidates:
         return flags
     system = compile_actions(model)
