@@ -1,0 +1,195 @@
+"""An edit that z3 finds different is compared in the reachable states. The oracle is a brute force in CPython."""
+
+import shutil
+from collections import Counter
+from pathlib import Path
+
+import pytest
+from git_projects import commit_project, edit_model
+
+from quorate import run_suite
+from quorate.analyses.suite.edits import changed_actions, examiner, reachable_comparison
+from quorate.data.errors import Exit
+from quorate.language.loading.finder import find_model
+from quorate.language.model import iter_initial_states
+from quorate.smt.values import CannotEncode
+
+pytestmark = [pytest.mark.never_sampled, pytest.mark.slow]
+
+MODEL = """\
+from enum import Enum
+from quorate import *
+
+
+class Role(Enum):
+    BACKUP = 0
+    PRIMARY = 1
+
+
+class Views(Model):
+    last = Bound(2)
+    Server = Node(2)
+    View = Int(0, last)
+    Sync = Message(src=Server, dst=Server, view=View)
+    Ack = Message(src=Server, dst=Server, view=View)
+    net = Network(Sync, Ack)
+    view = Map(Server, View, init=0)
+    acked = Map(Server, View, init=0)
+    role = Map(Server, Role, init=Role.BACKUP)
+
+    @action(s=Server)
+    def lead(self, s):
+        require(self.acked[s] == self.view[s])
+        within(self.view[s] < self.last)
+        self.view[s] += 1
+        self.role[s] = Role.PRIMARY
+        for b in self.Server:
+            if b != s:
+                self.net.send(self.Sync(src=s, dst=b, view=self.view[s]))
+
+    @receive(Sync)
+    def on_sync(self, m):
+        self.net.send(self.Ack(src=m.dst, dst=m.src, view=m.view))
+
+    @receive(Ack)
+    def on_ack(self, m):
+        if m.view > self.acked[m.dst]:
+            self.acked[m.dst] = m.view
+            self.role[m.dst] = Role.BACKUP
+
+    @invariant
+    def acks_are_old(self):
+        return all(self.acked[s] <= self.view[s] for s in self.Server)
+"""
+NETWORKS = {"default": "", "fifo": ', order="fifo", capacity=2', "bag": ", duplication=False, capacity=4"}
+STORE = "self.acked[m.dst] = m.view"
+REPLY = "        self.net.send(self.Ack(src=m.dst, dst=m.src, view=m.view))\n"
+REFACTORING = (STORE, "self.acked[m.dst] = min(m.view, self.view[m.dst])")
+EDITS = {
+    "an equal value": REFACTORING,
+    "an equal guard": ("self.acked[s] == self.view[s])", "self.acked[s] >= self.view[s])"),
+    "an equal message in a loop": ("view=self.view[s]))", "view=self.acked[s] + 1))"),
+    "an equal enum": (
+        "if m.view > self.acked[m.dst]:",
+        "if m.view > self.acked[m.dst] and self.role[m.dst] == Role.PRIMARY:",
+    ),
+    "a write that no property reads": ("self.role[m.dst] = Role.BACKUP", "self.role[m.dst] = Role.PRIMARY"),
+    "a late write": (
+        "self.role[m.dst] = Role.BACKUP",
+        "self.role[m.dst] = Role.PRIMARY if m.view == 2 else Role.BACKUP",
+    ),
+    "a late guard": (REPLY, "        require(m.view + self.view[m.dst] < 4)\n" + REPLY),
+    "a message without effect": (REPLY, REPLY + "        self.net.send(self.Ack(src=m.dst, dst=m.src, view=0))\n"),
+}
+
+
+@pytest.fixture
+def project(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def start(strategy="cover", network="", model=MODEL):
+        Path("m.py").write_text(model.replace("Network(Sync, Ack", "Network(Sync, Ack" + network))
+        Path("quorate.toml").write_text(f'[[check]]\nmodel = "m.py"\nstrategy = "{strategy}"\n')
+        run_suite(update=True, workers=1).assert_verified()
+        commit_project()
+
+    return start
+
+
+def run():
+    result = run_suite(workers=1)
+    assert not any("failed" in note for note in result.notes)
+    return result
+
+
+def steps_of(path):
+    """Return all steps between the reachable states of a model, as text."""
+    model = find_model(path)()
+    states = list(iter_initial_states(model))
+    seen, steps = set(states), Counter()
+    for state in states:
+        for step in model._interpreter.successors(state):
+            steps[str(state.to_data()), step.action, str(step.arguments), str(step.state.to_data())] += 1
+            states += [] if step.state in seen else [step.state]
+            seen.add(step.state)
+    return steps
+
+
+@pytest.mark.parametrize("edit", EDITS)
+@pytest.mark.parametrize(("strategy", "network"), [("cover", "default"), ("cover", "fifo"), ("exact", "bag")])
+def test_the_search_of_the_product_agrees_with_brute_force(project, monkeypatch, edit, strategy, network):
+    """Without any walks, only the search can find a difference, even in a state that it covers."""
+    monkeypatch.setattr(reachable_comparison, "WALK_BLOCKS", 0)
+    monkeypatch.setattr(examiner, "MAX_WALKED_CHECKS", 0)
+    if edit == "a message without effect" and network != "default":
+        pytest.skip("it overflows the network")
+    project(strategy, NETWORKS[network])
+    shutil.copy("m.py", "old.py")
+    edit_model(*EDITS[edit])
+    is_equal = steps_of("old.py") == steps_of("m.py")
+    assert is_equal == edit.startswith("an equal")
+    result = run()
+    assert (result.exit_code, bool(result.reachably_equal)) == (
+        (Exit.HOLDS, True) if is_equal else (Exit.VACUOUS, False)
+    )
+    assert is_equal or any(change.executions for change in result.changes)
+
+
+def test_the_headline_names_the_scope(project):
+    project()
+    edit_model(*REFACTORING)
+    result = run()
+    assert "on_ack was compared only in the states" in " ".join(str(result).split())
+    assert not any("counts" in note for note in result.notes)
+
+
+def test_a_difference_beyond_the_suites_sizes_is_shown(project):
+    project()
+    edit_model(STORE, "self.acked[m.dst] = min(m.view, self.view[m.dst], 2)")
+    [change] = run().changes
+    assert change.gained.parameters["last"] == 3
+
+
+@pytest.mark.parametrize("strategy", ["exact", "cover"])
+def test_a_repeated_message_is_a_difference(project, strategy):
+    """No state shows that a message in transit is sent again, but liveness may depend on it."""
+    resend = "            self.net.send(self.Sync(src=m.dst, dst=m.src, view=m.view))\n"
+    project(strategy, model=MODEL.replace("= Role.BACKUP\n\n", f"= Role.BACKUP\n{resend}\n"))
+    edit_model(resend, "")
+    assert run().exit_code == Exit.VACUOUS
+
+
+DORMANT = "        if m.view > self.view[m.dst]:\n            self.view[m.dst] = m.view\n"
+
+
+@pytest.mark.parametrize("strategy", ["exact", "cover"])
+@pytest.mark.parametrize("is_removed", [False, True])
+def test_an_edited_line_that_no_search_runs_is_named(project, strategy, is_removed):
+    plain, longer = "def on_ack(self, m):\n", "def on_ack(self, m):\n" + DORMANT
+    project(strategy, model=MODEL.replace(plain, longer) if is_removed else MODEL)
+    edit_model(*((longer, plain) if is_removed else (plain, longer)))
+    result = run()
+    assert result.exit_code == Exit.VACUOUS
+    [line] = [line for change in result.changes for line in change.lines if "no search runs" in line]
+    assert "`self.view[m.dst] = m.view` (m.py:38)" in line
+
+
+def test_the_searches_decide_if_z3_gives_up(project, monkeypatch):
+    def give_up(*_):
+        raise CannotEncode("z3 has reached its limit")
+
+    project()
+    monkeypatch.setattr(changed_actions, "compare_action", give_up)
+    edit_model(*REFACTORING)
+    assert run().exit_code == Exit.HOLDS
+    edit_model("def on_ack(self, m):\n", "def on_ack(self, m):\n" + DORMANT)
+    assert run().exit_code == Exit.VACUOUS
+
+
+def test_a_missing_old_version_stays_undecided(project):
+    project()
+    edit_model(*REFACTORING)
+    shutil.rmtree(".git")
+    result = run()
+    assert result.exit_code == Exit.INCONCLUSIVE
+    assert not any("counts" in note for note in result.notes)

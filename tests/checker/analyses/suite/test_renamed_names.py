@@ -1,0 +1,174 @@
+"""A renaming, a new property and a new action lose no claim, and an update lists them."""
+
+from pathlib import Path
+
+import pytest
+from git_projects import commit_project, edit_model, git
+
+from quorate import check, run_suite
+from quorate.data.errors import Exit
+from quorate.language.loading.finder import find_model
+
+pytestmark = [pytest.mark.never_sampled, pytest.mark.slow]
+
+MODEL = """\
+from quorate import *
+
+
+class Counter(Model):
+    top = Bound(2)
+    Client = Node(2)
+    Count = Int(0, top)
+    count = Map(Client, Count, init=0)
+    saved = Map(Client, Count, init=0)
+    peak = Map(Client, Count, init=0)
+
+    @action(c=Client)
+    def bump(self, c):
+        within(self.count[c] < self.top)
+        self.count[c] += 1
+
+    @action(c=Client)
+    def save(self, c):
+        assert self.saved[c] >= 0, "in range"
+        self.saved[c] = self.count[c]
+
+    @after_step(c=Client)
+    def record(self, c):
+        self.peak[c] = max(self.peak[c], self.count[c])
+
+    @invariant
+    def lags(self):
+        return all(self.saved[c] <= self.count[c] <= self.peak[c] for c in self.Client)
+"""
+SUITE = """\
+[[check]]
+model = "m.py"
+parameters = { top = 1 }
+properties = ["lags"]
+
+[[check]]
+model = "m.py"
+strategy = "cover"
+
+[[check]]
+model = "m.py"
+engine = "prove"
+parameters = { top = "any" }
+
+[[check]]
+model = "m.py"
+allow = "bump, save"
+"""
+PROPERTY = "    @invariant\n    def lags"
+BUG = (
+    "        self.count[c] += 1\n",
+    "        self.count[c] += 1\n        if self.count[c] == 3:\n            self.count[c] = 0\n            self.saved[c] = 1\n",
+)
+RENAMINGS = {"top": "limit", "saved": "stored", "bump": "advance", "lags": "trails"}
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path, monkeypatch, quorate):
+    """A committed project with the saved trace of a fixed bug, which only shows with a larger bound."""
+    monkeypatch.chdir(tmp_path)
+    Path("m.py").write_text(MODEL.replace(*BUG))
+    assert quorate("check", "m.py", "-p", "top=3", "--no-z3").code == Exit.SAFETY
+    Path("traces").mkdir()
+    [trace] = Path("quorate-out").rglob("*.trace.json")
+    trace.rename("traces/fixed.trace.json")
+    Path("m.py").write_text(MODEL)
+    Path("quorate.toml").write_text(SUITE)
+    run_suite(update=True, workers=1).assert_verified()
+    commit_project()
+
+
+def rename(names):
+    for path in Path("m.py"), Path("quorate.toml"):
+        for old, new in names.items():
+            path.write_text(path.read_text().replace(old, new))
+
+
+@pytest.mark.parametrize("names", [*({old: new} for old, new in RENAMINGS.items()), RENAMINGS], ids=" ".join)
+def test_a_renaming_exits_with_0_before_and_after_an_update(names):
+    rename(names)
+    run_suite(workers=1).assert_verified()
+    [update] = run_suite(update="behavior", workers=1).assert_verified().updates
+    assert all(f"{old} to {new}" in update.edits[0] for old, new in names.items())
+    git("commit", "-am", "Rename")
+    run_suite(workers=1).assert_verified()
+
+
+def test_a_saved_trace_still_catches_its_bug_after_two_renamings():
+    for names in RENAMINGS, {"limit": "ceiling", "advance": "step_up"}:
+        rename(names)
+        run_suite(update="behavior", workers=1).assert_verified()
+        git("commit", "-am", "Rename")
+    edit_model(BUG[0], BUG[1].replace("saved", "stored"))
+    [replay] = run_suite(only="*fixed*", workers=1).outcomes
+    assert replay.exit_code == Exit.SAFETY
+
+
+@pytest.mark.parametrize(
+    "weakening",
+    [
+        ("Bound(2)", "Bound(1)"),
+        ("Bound(2)", "Bound(2, maximum=9)"),
+        (" <= self.peak[c] for", " for"),
+        ('        assert self.saved[c] >= 0, "in range"\n', ""),
+        ("< self.top)", "< min(self.top, 5))"),
+    ],
+)
+def test_a_renaming_hides_no_weakening(weakening):
+    edit_model(*weakening)
+    rename(RENAMINGS)
+    assert run_suite(workers=1).exit_code != Exit.HOLDS
+
+
+def test_a_renaming_hides_no_change_of_the_suite():
+    rename({"top": "limit", "limit = 1": "limit = 2"})
+    assert run_suite(workers=1).lost_claims
+
+
+def test_a_new_property_is_verified_and_listed():
+    Path("quorate.toml").write_text(SUITE.replace('properties = ["lags"]\n', ""))
+    edit_model(" <= self.peak[c] for", " for")
+    run_suite(update=True, workers=1)
+    git("commit", "-am", "Check all properties")
+    new = "    @invariant\n    def peaks(self):\n        return all(self.count[c] <= self.peak[c] for c in self.Client)\n\n"
+    edit_model(PROPERTY, new + PROPERTY)
+    assert any("--update-behavior" in note for note in run_suite(workers=1).assert_verified().notes)
+    assert run_suite(update="behavior", workers=1).updates[0].edits == ("new properties: peaks",)
+
+
+def test_a_new_action_that_ends_in_after_step_puts_no_claim_in_doubt():
+    new = "    @action(c=Client)\n    def lose(self, c):\n        self.count[c] = self.saved[c]\n\n"
+    edit_model(
+        PROPERTY,
+        new + PROPERTY,
+        "        within(",
+        "        require(self.count[c] <= self.saved[c] + 1)\n        within(",
+    )
+    result = run_suite(workers=1)
+    assert (result.exit_code, result.lost_claims, result.uncompared) == (Exit.VACUOUS, (), ())
+    assert run_suite(update="behavior", workers=1).updates[0].edits == ("new actions: lose", "changed actions: bump")
+
+
+def test_an_update_lists_a_removed_action(quorate):
+    Path("quorate.toml").write_text(SUITE.replace("bump, save", "bump"))
+    edit_model("    @action(c=Client)\n    def save", "    def save")
+    assert "removed actions: save" in quorate("test", "--update", "--workers", 1).out
+
+
+def test_a_new_monitor_keeps_the_proof_for_any_size_and_every_claim():
+    feeding = "        self.invoke_read(c)\n        self.return_read(c, 0)\n"
+    save = "        self.saved[c] = self.count[c]\n"
+    edit_model(
+        save, save + feeding, "    Count =", "    atomic = linearizable(Client, Var(Int(0, 1), init=0))\n    Count ="
+    )
+    assert check(find_model("m.py"), z3_time=None)
+    result = run_suite(workers=1)
+    assert (result.answer, result.lost_claims, result.uncompared) == ("verified", (), ())
+    [proof] = [outcome for outcome in result.outcomes if outcome.proof]
+    assert not any("client" in claim.subject.name for claim in proof.claims)
+    assert {name for claim in proof.claims for name in claim.scope.integers.names} == {"top", "Client"}
