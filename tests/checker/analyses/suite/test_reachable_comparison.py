@@ -61,7 +61,7 @@ class Views(Model):
     def acks_are_old(self):
         return all(self.acked[s] <= self.view[s] for s in self.Server)
 """
-NETWORKS = {"default": "", "fifo": ', order="fifo", capacity=2', "bag": ", duplication=False, capacity=4"}
+NETWORKS = {"default": "", "fifo": ', order="fifo", capacity=2', "bag": ", duplicates=False, capacity=4"}
 STORE = "self.acked[m.dst] = m.view"
 REPLY = "        self.net.send(self.Ack(src=m.dst, dst=m.src, view=m.view))\n"
 REFACTORING = (STORE, "self.acked[m.dst] = min(m.view, self.view[m.dst])")
@@ -86,6 +86,7 @@ EDITS = {
 @pytest.fixture
 def project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
 
     def start(strategy="cover", network="", model=MODEL):
         Path("m.py").write_text(model.replace("Network(Sync, Ack", "Network(Sync, Ack" + network))

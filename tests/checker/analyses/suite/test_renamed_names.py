@@ -72,6 +72,7 @@ RENAMINGS = {"top": "limit", "saved": "stored", "bump": "advance", "lags": "trai
 def project(tmp_path, monkeypatch, quorate):
     """A committed project with the saved trace of a fixed bug, which only shows with a larger bound."""
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
     Path("m.py").write_text(MODEL.replace(*BUG))
     assert quorate("check", "m.py", "-p", "top=3", "--no-z3").code == Exit.SAFETY
     Path("traces").mkdir()

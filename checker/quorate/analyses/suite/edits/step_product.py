@@ -240,7 +240,9 @@ class _ProductAction:
         [element] = items.type.parts
         last = ir.Display(SeqType(element, 1), (item,), self.capacity_site)
         longer = ir.Operate(SeqType(element, MAX_SENDS + 1), "concat", (items, last))
-        return ir.Assign(items.slot, ir.Convert(items.type, longer, self.capacity_site))
+        each = self._new_local(element)
+        loop = ir.Loop(each.slot, ir.Elements(element, longer), (), ())
+        return ir.Assign(items.slot, ir.Fold(items.type, "seq", (loop,), each, None, self.capacity_site))
 
     # -- the comparison
 
