@@ -9,7 +9,7 @@ from quorate.data.errors import DeclarationError
 from quorate.data.reasons.symmetry import suggest_symmetric_rewrite
 from quorate.language.loading.finder import find_model
 from quorate.search.symmetry import reduction
-from quorate.search.symmetry.break_causes import refine_break
+from quorate.search.symmetry.break_causes import find_breaks
 from quorate.search.symmetry.static_check import find_asymmetries
 
 MODEL = """\
@@ -108,8 +108,9 @@ def test_advice_for_a_send_that_may_fail_names_no_guard_and_works(build):
     body = SEND.replace("term[s]", "term[p]")
     system = compile_model(build(FIFO, body, "self.N"))
     [(node, parts)] = find_asymmetries(system).items()
-    [(part, asymmetry)] = parts.items()
-    assert "set(N)" in suggest_symmetric_rewrite(refine_break(asymmetry, node, part, system))
+    [part] = parts
+    [asymmetry] = find_breaks(node, part, system)
+    assert "set(N)" in suggest_symmetric_rewrite(asymmetry)
     assert not any(find_asymmetries(compile_model(build(FIFO, body, "set(self.N)"))).values())
 
 

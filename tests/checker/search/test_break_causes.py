@@ -10,7 +10,7 @@ from quorate.compiler.compile import compile_model
 from quorate.data.reasons.symmetry import advise_on_asymmetry
 from quorate.language.loading.finder import find_model
 from quorate.search.symmetry import reduction
-from quorate.search.symmetry.break_causes import refine_break
+from quorate.search.symmetry.break_causes import find_breaks
 from quorate.search.symmetry.static_check import find_asymmetries
 
 MODEL = """\
@@ -37,9 +37,10 @@ def advice(tmp_path_factory):
         path.write_text(MODEL + textwrap.indent(body, " " * 8))
         system = compile_model(find_model(str(path))())
         return [
-            advise_on_asymmetry(refine_break(asymmetry, node, part, system))
+            advise_on_asymmetry(asymmetry)
             for node, parts in find_asymmetries(system).items()
-            for part, asymmetry in parts.items()
+            for part in parts
+            for asymmetry in find_breaks(node, part, system)
         ]
 
     return of
@@ -122,7 +123,7 @@ def causes_in(source, path):
     path.write_text(source)
     system = compile_model(find_model(str(path))())
     [(node, parts)] = find_asymmetries(system).items()
-    return [advise_on_asymmetry(refine_break(cause, node, part, system)) for part, cause in parts.items()]
+    return [advise_on_asymmetry(cause) for part in parts for cause in find_breaks(node, part, system)]
 
 
 def test_a_send_and_a_failing_statement_in_one_loop_are_both_named(tmp_path):

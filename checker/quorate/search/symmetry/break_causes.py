@@ -6,6 +6,7 @@ The static check has already decided that the code may break symmetry. Nothing h
 from __future__ import annotations
 
 import dataclasses
+from collections.abc import Iterator
 
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
@@ -14,12 +15,19 @@ from quorate.compiler.lowering.partial_expressions import PartialityAnalysis
 from quorate.compiler.lowering.shared_reads import find_shared_read
 from quorate.data.reasons.symmetry import SymmetryBreak
 from quorate.language.types import NodeType
-from quorate.search.symmetry.static_check import ModelPart, first_span, likeliest_causes
+from quorate.search.symmetry.static_check import POSSIBLE_ERRORS, ModelPart, first_span, likeliest_causes
 
 
-def refine_break(asymmetry: SymmetryBreak, node: NodeType, part: ModelPart, system: ir.System) -> SymmetryBreak:
-    """Return the `asymmetry` that the static check found in `part`, with a more specific reason if there is one."""
-    cause = next(cause for kind, _, cause in likeliest_causes(part, system) if kind == node)
+def find_breaks(node: NodeType, part: ModelPart, system: ir.System) -> Iterator[SymmetryBreak]:
+    """Yield a break for each construct in `part` that may distinguish the nodes. A possible error in `any` or `all` is
+    seldom real, so it counts only if the part has no other cause."""
+    causes = [(how, cause) for kind, how, cause in likeliest_causes(part, system) if kind == node]
+    for how, cause in [item for item in causes if item[0] not in POSSIBLE_ERRORS] or causes:
+        yield _refine(SymmetryBreak(part.name, node.describe(), how, first_span(cause, system)), cause, part, system)
+
+
+def _refine(asymmetry: SymmetryBreak, cause: object, part: ModelPart, system: ir.System) -> SymmetryBreak:
+    """Return the `asymmetry` of a `cause` in `part`, with a more specific reason if there is one."""
     if asymmetry.how == "same place" and isinstance(cause, ir.For):
         return _with_shared_read(asymmetry, cause, part, system)
     if asymmetry.how == "ends differ" and isinstance(cause, ir.For):

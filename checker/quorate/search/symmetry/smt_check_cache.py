@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import suppress
+from itertools import compress
 from pathlib import Path
 
 from quorate.compiler import ir
-from quorate.host.deadline import Deadline, WorkLimit, WorkLimitExceeded
+from quorate.host.deadline import Deadline, DeadlineExceeded, WorkLimit, WorkLimitExceeded
 from quorate.language.types import NodeType
 from quorate.search.symmetry.static_check import Asymmetries, ModelPart
 from quorate.smt.cache_key import solver_cache_entry
@@ -19,43 +20,54 @@ QUERY_SECONDS = 2.0
 def recheck_asymmetries(
     system: ir.System, cache_dir: Path | None, suspects: Asymmetries, deadline: Deadline
 ) -> Asymmetries:
-    """Return, for each node type, the first suspected action or property that z3 cannot prove symmetric, if any. Raises
-    if the deadline expires; a retry gets the earlier answers from the cache."""
-    remaining: Asymmetries = {}
-    for node, parts in suspects.items():
-        culprit = next((part for part in parts if not _is_symmetric(system, cache_dir, part, node, deadline)), None)
-        remaining[node] = {} if culprit is None else {culprit: parts[culprit]}
+    """Return the suspects that z3 cannot prove symmetric. Raises if the deadline expires before each node type is
+    decided; a retry gets the earlier answers from the cache."""
+    remaining = {node: dict(parts) for node, parts in suspects.items()}
+    _drop_symmetric(remaining, lambda part, node: _is_symmetric(system, cache_dir, part, node, deadline))
     return remaining
 
 
 def drop_provable_asymmetries(
     system: ir.System, cache_dir: Path | None, suspects: Asymmetries, steps: int, interrupted: Callable[[], bool]
 ) -> tuple[Asymmetries, bool]:
-    """Return each node type's suspects from the first that z3 does not prove symmetric, within `steps` of work in all,
-    and whether z3 ran out of steps.
+    """Return the suspects that z3 does not prove symmetric, within `steps` of work in all, and whether z3 ran out of
+    steps before each node type was decided.
 
     The attempt is cached as a whole. Reusing single answers would save work, and so change the outcome.
     """
     question = [(node, list(parts)) for node, parts in suspects.items()]
     entry = solver_cache_entry(cache_dir, "early symmetry", steps, question, system.variables, system.sites)
+    remaining = {node: dict(parts) for node, parts in suspects.items()}
+    pairs = [(node, part) for node, parts in question for part in parts]
     if (stored := entry.read_json()) is not None:
-        counts, is_cut_short = stored
+        is_proved, is_cut_short = stored
+        for node, part in compress(pairs, is_proved):
+            del remaining[node][part]
     else:
         from quorate.search.symmetry.smt_check import prove_symmetric
 
-        work = WorkLimit(steps, interrupted)
-        counts = [0] * len(question)
+        limits = QUERY_SECONDS, WorkLimit(steps, interrupted)
         is_cut_short = True
         with suppress(WorkLimitExceeded):
-            for number, (node, parts) in enumerate(question):
-                for part in parts:
-                    if not prove_symmetric(_restricted_to(system, part), part, node, QUERY_SECONDS, work):
-                        break
-                    counts[number] += 1
+            _drop_symmetric(
+                remaining, lambda part, node: prove_symmetric(_restricted_to(system, part), part, node, *limits)
+            )
             is_cut_short = False
-        entry.write_json([counts, is_cut_short])
-    remaining = {node: dict(list(suspects[node].items())[count:]) for node, count in zip(suspects, counts, strict=True)}
+        entry.write_json([[part not in remaining[node] for node, part in pairs], is_cut_short])
     return remaining, is_cut_short
+
+
+def _drop_symmetric(suspects: Asymmetries, is_symmetric: Callable[[ModelPart, NodeType], bool]) -> None:
+    """Delete the suspects that are symmetric. The first other one decides its node type. The later ones only matter
+    for the hints, so they get the effort that is left, and stay if that does not suffice."""
+    untested = {node: iter(list(parts)) for node, parts in suspects.items()}
+    for node, parts in untested.items():
+        while (part := next(parts, None)) is not None and is_symmetric(part, node):
+            del suspects[node][part]
+    with suppress(DeadlineExceeded, WorkLimitExceeded):
+        for node, parts in untested.items():
+            for part in (part for part in parts if is_symmetric(part, node)):
+                del suspects[node][part]
 
 
 def _is_symmetric(
