@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Iterator, Set
+from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 from functools import cached_property
 from typing import TYPE_CHECKING, ClassVar
 
@@ -139,6 +139,9 @@ class SearchEngine(ABC):
     def coverage(self) -> list[int] | None:
         """The condition coverage bits, in the word layout of `quorate.codegen.coverage`."""
         return None
+
+    def note_coverage(self, words: Sequence[int]) -> None:  # noqa: B027 - only a search that omits steps needs them
+        """Add the outcomes of some real runs, given in the coverage words of the kernel."""
 
     def bounded_coverage(self) -> tuple[tuple[Covered, ...], tuple[Covered, ...]]:
         """Return the decided and the undecided conditions of a search that omits steps, and so has no `coverage`."""

@@ -6,9 +6,8 @@ truncated, or a network that retains unread messages.
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter
 from collections.abc import Sequence
-from typing import Any
 
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.packing.buffers import join_words
@@ -34,17 +33,11 @@ def variable_growth(search: ExactSearch, model: Model) -> tuple[Growth, ...]:
     samples = [_sample_as_ints(search, level) for level in levels]
     depths, sizes = tuple(level + 1 for level in levels), tuple(map(len, samples))
     counts = [dict(_count_distinct_values(search, sample)) for sample in samples]
-    rows = [
-        Growth(
-            name,
-            depths,
-            tuple(count[name] for count in counts),
-            sizes,
-            variable_label(model, name),
-            _count_by_message_type(search.kernel, model, name, samples[-1]),
-        )
-        for name, _ in search.kernel.system.variables
-    ]
+    rows = []
+    for name, _ in search.kernel.system.variables:
+        values = tuple(count[name] for count in counts)
+        by_message = _count_by_message_type(search.kernel, model, name, samples[-1])
+        rows.append(Growth(name, depths, values, sizes, variable_label(model, name), by_message))
     return tuple(sorted(rows, key=lambda row: -max(row.values)))
 
 
@@ -54,15 +47,14 @@ def _count_by_message_type(kernel: Kernel, model: Model, name: str, sample: list
     if not isinstance(network, NetworkType) or len(network.union.options) < 2:
         return ()
     kind = dict(kernel.system.variables)[name]
-    values: dict[str, set[tuple[Any, ...]]] = {option.describe(): set() for option in network.union.options}
-    for contents in {decode_at(kind, state, kernel.layout.offsets[name]) for state in sample}:
-        # Equal contents list their messages in the same order, and so do their parts.
-        messages = defaultdict(list)
-        for message in NetworkValue(network, contents):
-            messages[message._type.describe()].append(message)
-        for option, seen in values.items():
-            seen.add(tuple(messages[option]))
-    return tuple(sorted(((option, len(seen)) for option, seen in values.items()), key=lambda item: -item[1]))
+    contents = {decode_at(kind, state, kernel.layout.offsets[name]) for state in sample}
+    # A network lists its messages in a canonical order, so equal parts give equal tuples.
+    networks = [list(NetworkValue(network, value)) for value in contents]
+    counts = Counter[str]()
+    for option in network.union.options:
+        parts = {tuple(item for item in messages if item._type.name == option.name) for messages in networks}
+        counts[option.describe()] = len(parts)
+    return tuple(counts.most_common())
 
 
 def describe_widest_variable(search: ExactSearch, model: Model | None = None) -> str:

@@ -110,7 +110,7 @@ class ProgressLine(StatusLine):
             return
         self.next_update = now + LIVE_INTERVAL
         text = format_progress(progress)
-        if self.is_live and isinstance(progress, Progress) and progress.widest:
+        if self.is_live and isinstance(progress, Progress) and progress.widest and progress.leader is None:
             text += f"; {progress.widest}"
         if isinstance(progress, Progress) and progress.has_overflowed and not self.has_named_overflow:
             self.has_named_overflow = True
@@ -126,9 +126,9 @@ def format_progress(progress: Progress | Walks) -> str:
     if progress.choices is not None:
         tried = f"{progress.generated:,} of {progress.choices:,} choices tried"
         return f"{pluralize(progress.distinct, 'initial state')}, {tried}, {memory}, {elapsed}"
-    if progress.covering_round is not None:
-        states = f"{pluralize(progress.distinct, 'stored state')}, {progress.left_on_queue:,} on queue"
-        return f"{progress.engine}, pass {progress.covering_round}: {states}, {memory}, {elapsed}"
+    if (leader := progress.leader or progress).covering_round is not None:
+        states = f"{pluralize(leader.distinct, 'stored state')}, {leader.left_on_queue:,} on queue"
+        return f"{leader.engine}, pass {leader.covering_round}: {states}, {memory}, {elapsed}"
     disk = ""
     if progress.disk_bytes is not None and progress.disk_free is not None:
         disk = f", {format_bytes(progress.disk_bytes)} on disk ({format_bytes(progress.disk_free)} free)"

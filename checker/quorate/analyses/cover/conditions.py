@@ -7,7 +7,7 @@ condition is decided if the bounds agree on both of its outcomes.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Sequence, Set
 from typing import Any
 
 from quorate.codegen.coverage import condition_sites, decode_coverage, plan_coverage
@@ -25,34 +25,32 @@ type Outcome = tuple[Point, bool]
 
 def outcomes_in(system: ir.System, words: Sequence[int]) -> set[Outcome]:
     """Return the outcomes of the actions' conditions that are set in some coverage words of a system."""
-    plans = plan_coverage(system)[: len(system.actions)]
-    return {
-        (coverage_point(system.sites[site]), value)
-        for site, *bits in decode_coverage(plans, list(words))
-        for value, is_set in zip((True, False), bits, strict=True)
-        if is_set
-    }
+    outcomes = set()
+    for site, was_true, was_false in decode_coverage(plan_coverage(system)[: len(system.actions)], list(words)):
+        point = coverage_point(system.sites[site])
+        outcomes |= {(point, value) for value, is_set in ((True, was_true), (False, was_false)) if is_set}
+    return outcomes
 
 
-def outcome_bounds(search: LocalSearch[Any]) -> tuple[set[Outcome], set[Outcome]]:
-    """Return the taken and the possible outcomes that a complete search shows for its own system."""
+def outcome_bounds(search: LocalSearch[Any], walked: set[Outcome]) -> tuple[set[Outcome], set[Outcome]]:
+    """Return the taken and the possible outcomes of a complete search. Real runs have had the `walked` ones."""
     system = search.layout.plan.system
     taken, possible = (outcomes_in(system, words) for words in search.coverage_bounds())
     # The search expands one of several symmetric states, and the others may evaluate this code differently.
-    unordered = [code for action in system.actions for code in order_dependent_code(action, system, search.nodes)]
+    actions = system.actions if search.nodes else ()
+    unordered = [code for action in actions for code in order_dependent_code(action, system, search.nodes)]
     # A budget may run out only when the actor that would notice is frozen.
     budgets = search.layout.rounds.budgets if search.layout.rounds else ()
-    unknown = _both_outcomes({*_points(system, tuple(unordered)), *_points(system, tuple(b.guards for b in budgets))})
+    unknown = _both_outcomes(_points(system, (*unordered, *(budget.guards for budget in budgets))))
     if any(isinstance(action, InterpretedAction) for action in system.actions):
         # Code in CPython sets no bits, and may call the same helpers as compiled code.
-        possible = _both_outcomes(set(_points(system, system.actions)))
-    return taken - unknown, possible | unknown
+        possible = _both_outcomes(_points(system, system.actions))
+    return walked | (taken - unknown), possible | unknown
 
 
 def omitted_outcomes(declared: ir.System, searched: ir.System) -> set[Outcome]:
     """Return the outcomes of the conditions that a relaxed model evaluates in fewer places than the declared one."""
-    omitted = Counter(_points(declared, declared.actions)) - Counter(_points(searched, searched.actions))
-    return _both_outcomes(omitted.keys())
+    return _both_outcomes(Counter(_points(declared, declared.actions)) - Counter(_points(searched, searched.actions)))
 
 
 def decide_coverage(
@@ -64,15 +62,13 @@ def decide_coverage(
     bits = ((site, (point, True) in taken, (point, False) in taken) for site, point in points.items())
     undecided = {point for point, _ in possible - taken}
     records = condition_coverage(system, bits)
-    return (
-        tuple(record for record in records if (record.kind, record.span) not in undecided),
-        tuple(record for record in records if (record.kind, record.span) in undecided),
-    )
+    decided = tuple(record for record in records if (record.kind, record.span) not in undecided)
+    return decided, tuple(record for record in records if record not in decided)
 
 
 def _points(system: ir.System, code: Any) -> Iterator[Point]:
     return (coverage_point(system.sites[site]) for kind, site in condition_sites(code) if kind != "quantifier")
 
 
-def _both_outcomes(points: Set[Point]) -> set[Outcome]:
+def _both_outcomes(points: Iterable[Point]) -> set[Outcome]:
     return {(point, value) for point in points for value in (True, False)}

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any
 
-from quorate.analyses.cover.conditions import omitted_outcomes
+from quorate.analyses.cover.conditions import omitted_outcomes, outcome_bounds
 from quorate.analyses.cover.second_opinion import MIN_WALK_DEPTH, SEED, CoverAuditor, disagree, walk_block
 from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.analyses.cover.traces import record_counts
@@ -108,7 +108,7 @@ class JoinedSpace(CoveredSpace):
             self._confirm_walks()
         except FootprintGrewError, NotSymmetric:
             raise UsageError("code that runs in CPython has contradicted their plan") from None
-        self._bound_outcomes(self.cover)
+        self.taken, self.possible = outcome_bounds(self.cover, self.taken)
         self.possible |= omitted_outcomes(unbounded_system(self.model, self.kernel.system), self.plan.system)
 
     def _confirm_walks(self) -> None:

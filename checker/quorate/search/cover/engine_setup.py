@@ -85,7 +85,8 @@ class EngineBuilder:
         ranks = [] if layout.rounds is None else self._ranks(layout.rounds, initial)
         rounds = RoundOrder(parts, ranks, bit_field(layout.round_mask), self._words(), _give_up_rounds)
         counters = [0] * len(plan.actors), [0] * len(layout.system.sites)
-        outcomes = OutcomeLog(code, *(zeros(code.coverage_words + 1) for _ in range(5)))
+        size = code.coverage_words + 1
+        outcomes = OutcomeLog(code, zeros(size), zeros(size), zeros(size), zeros(size), zeros(size))
         moves = MoveFinder(parts, rounds, outcomes, *counters, self._bitset(), _on_large_closure)
         classes: list[Partition] = []
         scratch = self._bitset(), self._bitset(), self._words(), self._state(), self._state()

@@ -264,6 +264,7 @@ class SuiteProgressTable:
         if isinstance(progress, str):
             name = f"{name}: {progress}"
             progress = None
+        progress = progress and (progress.leader or progress)
         table.add_row(
             Text("·", DIM),
             format_duration(seconds),

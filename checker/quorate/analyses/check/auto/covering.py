@@ -17,7 +17,7 @@ from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, QuorateError, UsageError
 from quorate.data.reasons.inconclusive import MayNotComeToRest
-from quorate.data.results import Progress, SideMethod
+from quorate.data.results import SideMethod
 from quorate.data.verdict import Violated
 from quorate.language.properties.base import Property
 from quorate.search.limits import StopAtLimit
@@ -41,6 +41,7 @@ class CoveringEngine(SideEngine):
             self.close()
             return None
         space = self.run.search
+        space.method = self.method
         leader = self.exact.search
         try:
             with self._sharing_limits(space):
@@ -56,7 +57,7 @@ class CoveringEngine(SideEngine):
         self.work += PER_COVERING_UNIT * max(1, space.work - self._counted_work)
         self._counted_work = space.work
         self.memory_bytes = space.memory_bytes - space.reserved_bytes
-        self.progress = replace(space.progress(time.perf_counter() - leader.start_time), engine=self.method)
+        self.progress = space.progress(time.perf_counter() - leader.start_time)
         self.is_reducing = space.cover.engine.depth > leader.stats.depth
         self._answer(item for item in space.decided.values() if not isinstance(item.verdict, Violated))
         if is_finished:
@@ -73,13 +74,9 @@ class CoveringEngine(SideEngine):
         leader = self.exact.search
         space.start_time = leader.start_time
         space.reserved_bytes = 0 if self.is_alone else leader.memory_bytes
-        space.on_progress = self._report_progress if self.is_alone else None
+        space.on_progress = self.exact.options.on_progress if self.is_alone else None
         yield
         leader.start_time = space.start_time
-
-    def _report_progress(self, progress: Progress) -> None:
-        if (on_progress := self.exact.options.on_progress) is not None:
-            on_progress(replace(progress, engine=self.method))
 
     def _subject(self) -> tuple[ModelBuild, tuple[Property, ...]]:
         """Return the model to search, and its properties."""

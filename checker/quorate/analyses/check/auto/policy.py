@@ -107,19 +107,9 @@ class Portfolio:
             return engine.complete(self.conclude(run))
 
     def _report_leader(self, on_progress: Callable[[Progress], None], progress: Progress) -> None:
-        """Report the counts of an engine that is deeper than the exact search, since it will likely finish first."""
+        """Add the counts of an engine that is deeper than the exact search, since it will likely finish first."""
         leaders = (engine.progress for engine in self.engines or () if engine.is_running and engine.is_reducing)
-        if not self.is_alone and (leader := next(leaders, None)) is not None:
-            # The time, the memory and the notes concern the whole check.
-            progress = replace(
-                leader,
-                seconds=progress.seconds,
-                memory_bytes=progress.memory_bytes,
-                symmetry_breaks=progress.symmetry_breaks,
-                advice=progress.advice,
-                seconds_in_python=progress.seconds_in_python,
-            )
-        on_progress(progress)
+        on_progress(replace(progress, leader=None if self.is_alone else next(leaders, None)))
 
     def _with_advice(self, result: CheckResult) -> CheckResult:
         if not isinstance(result.verdict, Inconclusive) or not self.exact.options.with_advice:

@@ -31,7 +31,6 @@ class SideEngine:
         self.is_reducing = False
         """True if it has searched deeper than the exact search, which is faster per state."""
         self.progress: Progress | None = None
-        """The counts of an exhaustive engine after its latest turn."""
         self.memory_bytes = 0
         self.is_crowded_out = False
         """True if it ran out of memory while the exact search held a part of it."""
