@@ -49,7 +49,7 @@ def outcome_bounds(search: LocalSearch[Any], walked: set[Outcome]) -> tuple[set[
 
 
 def omitted_outcomes(declared: ir.System, searched: ir.System) -> set[Outcome]:
-    """Return the outcomes of the conditions that a relaxed model evaluates in fewer places than the declared one."""
+    """Return the outcomes of the conditions that the searched system has in fewer places than the declared one."""
     return _both_outcomes(Counter(_points(declared, declared.actions)) - Counter(_points(searched, searched.actions)))
 
 

@@ -109,7 +109,7 @@ class JoinedSpace(CoveredSpace):
         except FootprintGrewError, NotSymmetric:
             raise UsageError("code that runs in CPython has contradicted their plan") from None
         self.taken, self.possible = outcome_bounds(self.cover, self.taken)
-        self.possible |= omitted_outcomes(unbounded_system(self.model, self.kernel.system), self.plan.system)
+        self.possible |= omitted_outcomes(self.kernel.system, self.plan.system)
 
     def _confirm_walks(self) -> None:
         auditor = CoverAuditor(self.model, self, self.cover, self.check_time_and_memory)
