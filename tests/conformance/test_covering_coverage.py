@@ -169,7 +169,7 @@ class LaterMessageIsIgnored(Terms):
 
 
 class BudgetRunsOutLate(Terms):
-    """The budget is spent in term 2, and only a peer in term 1 can then miss it."""
+    """The budget is spent in term 2, and only a frozen peer in term 1 can then miss it."""
 
     spent = Int(0, 1, init=0)
 
@@ -188,6 +188,7 @@ class BudgetRunsOutLate(Terms):
         require(self.term[p] == 1 and self.has_begun[p])
         require(self.spent < 1)
         self.spent += 1
+        require(self.term[p] == 0)
 
 
 class LoopEndsEarly(Model):
