@@ -75,7 +75,8 @@ def serialize_outcome(outcome: CheckOutcome) -> bytes:
     result = outcome.result
     if isinstance(result, CheckResult):
         properties = PropertyResults(replace(item, witness=None) for item in result.properties)
-        result = replace(result, properties=properties, suspicions=(), coverage=(), uncaught_errors=())
+        result = replace(result, properties=properties, suspicions=(), uncaught_errors=())
+        result = replace(result, coverage=(), undecided_coverage=())
     content = io.BytesIO()
     pickler = pickle.Pickler(content)
     # The remaining spans, such as those of bounds, are optional.
