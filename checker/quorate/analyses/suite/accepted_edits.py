@@ -23,10 +23,19 @@ def describe_edits(checks: Iterable[tuple[CheckOutcome, CheckRecord, EditFinding
 
 def new_properties(outcome: CheckOutcome, record: CheckRecord) -> list[str]:
     """Return the properties that a check has decided, and that its record has under no name."""
-    known = {part for claim in record.claims or () for part in (claim.subject.digest, claim.property_name)}
-    claims = (claim for claim in claims_record(outcome, record).claims or () if claim.evidence.is_passing)
-    new = (claim for claim in claims if known.isdisjoint((claim.subject.digest, claim.property_name)))
-    return [claim.property_name for claim in new if record.claims and not claim.subject.steps]
+    if not record.claims:
+        return []
+    current = claims_record(outcome, record)
+    code = CodeComparison("", record, current)
+    return [
+        new.property_name
+        for new in current.claims or ()
+        if new.evidence.is_passing and not new.subject.steps
+        if not any(
+            old.property_name == new.property_name or code.means_the_same(old.subject, new.subject)
+            for old in record.claims
+        )
+    ]
 
 
 def _edits(outcome: CheckOutcome, record: CheckRecord, findings: EditFindings) -> Iterator[tuple[str, str]]:

@@ -135,8 +135,13 @@ def _with_executions(
         example = first.changes.gained or first.changes.lost
         assert example is not None
         # Walks may have found it at larger sizes.
-        sizes = {name: str(value) for name, value in example.parameters.items() if type(value) is int}
-        check = replace(check, parameters={**check.parameters, **sizes})
+        assert first.model is not None
+        sizes = {name: value for name, value in example.parameters.items() if value != first.model.values.get(name)}
+        larger = {name: str(value) for name, value in sizes.items() if type(value) is int}
+        check = replace(check, parameters={**check.parameters, **larger})
+        if larger:
+            values = ", ".join(f"{name}={value}" for name, value in larger.items())
+            facts = [f"the difference shows only beyond the suite's sizes, here with {values}", *facts]
         gained = first.changes.gained and with_divergence(example, check.load_instance(), previous.of(check))
         lines = (f"since commit {revision}, {first.differences[0]}", *facts)
         return replace(change, lines=lines, gained=gained, lost=first.changes.lost)

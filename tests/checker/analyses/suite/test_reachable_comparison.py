@@ -68,7 +68,7 @@ REFACTORING = (STORE, "self.acked[m.dst] = min(m.view, self.view[m.dst])")
 EDITS = {
     "an equal value": REFACTORING,
     "an equal guard": ("self.acked[s] == self.view[s])", "self.acked[s] >= self.view[s])"),
-    "an equal message in a loop": ("view=self.view[s]))", "view=self.acked[s] + 1))"),
+    "an equal message in a loop": ("view=self.view[s]))", "view=self.acked[s] + 1))", "== self.view", ">= self.view"),
     "an equal enum": (
         "if m.view > self.acked[m.dst]:",
         "if m.view > self.acked[m.dst] and self.role[m.dst] == Role.PRIMARY:",
@@ -160,7 +160,7 @@ def test_a_repeated_message_is_a_difference(project, strategy):
     assert run().exit_code == Exit.VACUOUS
 
 
-DORMANT = "        if m.view > self.view[m.dst]:\n            self.view[m.dst] = m.view\n"
+DORMANT = "        if m.view > self.view[m.dst]:\n            self.role[m.dst] = Role.PRIMARY\n"
 
 
 @pytest.mark.parametrize("strategy", ["exact", "cover"])
@@ -172,7 +172,7 @@ def test_an_edited_line_that_no_search_runs_is_named(project, strategy, is_remov
     result = run()
     assert result.exit_code == Exit.VACUOUS
     [line] = [line for change in result.changes for line in change.lines if "no search runs" in line]
-    assert "`self.view[m.dst] = m.view` (m.py:38)" in line
+    assert "`self.role[m.dst] = Role.PRIMARY` (m.py:38)" in line
 
 
 def test_the_searches_decide_if_z3_gives_up(project, monkeypatch):

@@ -22,9 +22,15 @@ class Counter(Model):
     count = Map(Client, Count, init=0)
     saved = Map(Client, Count, init=0)
     peak = Map(Client, Count, init=0)
+    is_open = Map(Client, Bool(), init=False)
+
+    @action(c=Client)
+    def toggle(self, c):
+        self.is_open[c] = not self.is_open[c]
 
     @action(c=Client)
     def bump(self, c):
+        require(not self.is_open[c])
         within(self.count[c] < self.top)
         self.count[c] += 1
 
@@ -143,16 +149,11 @@ def test_a_new_property_is_verified_and_listed():
 
 
 def test_a_new_action_that_ends_in_after_step_puts_no_claim_in_doubt():
-    new = "    @action(c=Client)\n    def lose(self, c):\n        self.count[c] = self.saved[c]\n\n"
-    edit_model(
-        PROPERTY,
-        new + PROPERTY,
-        "        within(",
-        "        require(self.count[c] <= self.saved[c] + 1)\n        within(",
-    )
+    new = "    @action(c=Client)\n    def lose(self, c):\n        self.is_open[c] = False\n\n"
+    edit_model(PROPERTY, new + PROPERTY, "= not self.is_open[c]", "= True")
     result = run_suite(workers=1)
     assert (result.exit_code, result.lost_claims, result.uncompared) == (Exit.VACUOUS, (), ())
-    assert run_suite(update="behavior", workers=1).updates[0].edits == ("new actions: lose", "changed actions: bump")
+    assert run_suite(update="behavior", workers=1).updates[0].edits == ("new actions: lose", "changed actions: toggle")
 
 
 def test_an_update_lists_a_removed_action(quorate):

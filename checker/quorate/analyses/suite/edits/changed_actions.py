@@ -110,8 +110,7 @@ class ChangedActions:
     @property
     def doubtful(self) -> tuple[str, ...]:
         """The actions that only their steps in the reachable states can show to be harmless."""
-        names = (name for name in self.kept if self._obstacle(name) or self._has(name, StepRelation.DIFFERENT))
-        return tuple(name for name in names if name == self.kept[name])
+        return tuple(name for name in (*self.differing, *self.undecided) if self.kept.get(name) == name)
 
     def settle(self, equal: Collection[str], unsettled: Collection[str]) -> None:
         """Treat the actions that the searches found `equal` as such. The `unsettled` ones count as different."""
@@ -172,7 +171,8 @@ class ChangedActions:
         self, action: str, edited: Sequence[EditedFunction], comparison: StepComparison, *, is_known_to_differ: bool
     ) -> ActionEdit:
         if action in self._equal:
-            keeps_claims = True
+            # A check may still detect less, which only matters in the states that a later bug makes reachable.
+            keeps_claims = comparison.relation is not StepRelation.EVADES_CHECK
         elif comparison.relation is StepRelation.OTHER_TYPES:
             # z3 has not tested for an evaded check, and only runs can show that the behavior changed.
             keeps_claims = is_known_to_differ and not self._runs_any(action, self.checks)

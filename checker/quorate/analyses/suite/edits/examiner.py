@@ -287,7 +287,11 @@ class _ClassExaminer:
         setting = describe_setting(old, fixed_limits(old), ())
         if any(narrower_setting(claim.scope.setting, setting) for claim in claims):
             return False
-        return recorded <= known and all(claim.scope.fixed == values for claim in claims)
+        scopes = (claim.scope for claim in claims)
+        return recorded <= known and all(
+            scope.fixed == {name: value for name, value in values.items() if name not in scope.integers.names}
+            for scope in scopes
+        )
 
     def _recompiled(self, item: RecordedCheck) -> Iterator[SuiteClaim]:
         """Yield the recorded claims whose property has kept its fingerprint, but not its compiled form."""

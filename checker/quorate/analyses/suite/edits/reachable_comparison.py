@@ -193,7 +193,9 @@ class _ProductSearch:
             self._note_lines(kernel, _conditions(kernel, results.coverage))
             # Any other failure is the concern of the hunt.
             if (event := results.failure) and event.violation.site == build.difference_site:
-                return _describe(build, kernel, walker.replay_walk(block, event.walk, event.steps), event.violation)
+                # A walker that has failed takes no more steps.
+                path = Walker(kernel, SEED, WALK_DEPTH).replay_walk(block, event.walk, event.steps)
+                return _describe(build, kernel, path, event.violation)
         return None
 
     def _finish(self, run: SearchRun[Any]) -> None:
