@@ -16,7 +16,7 @@ SPARE_OUTCOMES = 4096
 
 def max_fan_out(action: ir.ActionIR) -> int:
     """Return the maximum number of steps that `action` can take from one state."""
-    arguments = math.prod(_max_domain_size(choice.domain) for choice in action.arguments)
+    arguments = math.prod(max_domain_size(choice.domain) for choice in action.arguments)
     return arguments + SPARE_OUTCOMES if isinstance(action, InterpretedAction) else arguments * max_outcomes(action)
 
 
@@ -27,14 +27,12 @@ def max_outcomes(action: ir.ActionIR) -> int:
     return math.prod(pick.max_candidates for pick in action.picks)
 
 
-def _max_domain_size(domain: ir.Domain) -> int:
+def max_domain_size(domain: ir.Domain) -> int:
     match domain:
-        case ir.AllOf(kind):
+        case ir.AllOf(kind) | ir.Range(kind):
             return kind.cardinality
         case ir.Elements(kind, container, _):
             container_type: Any = container.type
             if isinstance(container_type, MapType):
                 return container_type.key_type.cardinality
             return kind.cardinality if container_type.has_bits else int(container_type.slots)
-        case ir.Range():
-            raise TypeError("an action does not range over numbers")

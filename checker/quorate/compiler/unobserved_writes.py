@@ -13,8 +13,8 @@ from quorate.compiler import ir
 from quorate.compiler.compile_error import CompileError
 from quorate.compiler.ir_walk import walk_ir
 from quorate.data.errors import Span
-from quorate.language.actions import Action, AfterStep
-from quorate.language.types import MapType, SetType, Type
+from quorate.language.actions import Action
+from quorate.language.types import MapType, NodeType, SetType, Type
 
 UNOBSERVED_HINT = "keep the variable in a Map by node, and let each node change only its own entry"
 NO_NODE_HINT = "if the action writes through a local, write through self; otherwise give it a node argument"
@@ -25,7 +25,7 @@ def unobserved_write_errors(
 ) -> Iterator[CompileError]:
     """Yield an error for each such write. One that has no site is reported at the `header` of the action."""
     for method in action.after_steps:
-        acting = _ActingNode(lowered, method)
+        acting = ActingNode(lowered, method.node_type, method.node)
         hint = UNOBSERVED_HINT if method.node else NO_NODE_HINT
         for write in walk_ir(lowered.body):
             if not isinstance(write, ir.Store | ir.Update):
@@ -38,31 +38,31 @@ def unobserved_write_errors(
                 yield CompileError("Q620", method.describe_miss(action.name, name), span, hint)
 
 
-class _ActingNode:
-    """The expressions of an action that always denote the node for which a method runs."""
+class ActingNode:
+    """The expressions of an action that always denote the node at the path `node`, such as ("m", "dst")."""
 
-    def __init__(self, action: ir.ActionIR, method: AfterStep) -> None:
-        self.method = method
+    def __init__(self, action: ir.ActionIR, node_type: NodeType, node: tuple[str, ...]) -> None:
+        self.node_type, self.node = node_type, node
         self.arguments = {choice.slot: choice.name for choice in action.choices}
         self.assigned: dict[int, list[ir.Expr | None]] = defaultdict(list)
-        for node in walk_ir(action.body):
-            if isinstance(node, ir.Assign | ir.For | ir.Loop):
-                self.assigned[node.slot].append(node.value if isinstance(node, ir.Assign) else None)
+        for part in walk_ir(action.body):
+            if isinstance(part, ir.Assign | ir.For | ir.Loop):
+                self.assigned[part.slot].append(part.value if isinstance(part, ir.Assign) else None)
 
     def owns(self, write: ir.Store | ir.Update, kind: Type) -> bool:
         """Return True if a write to a variable of type `kind` changes only this node's entry, or its membership."""
         for step in write.target.path:
             if not isinstance(kind, MapType) or isinstance(step, str):
                 return False
-            if kind.key_type == self.method.node_type:
+            if kind.key_type == self.node_type:
                 return self._is_node(step[0])
             kind = kind.value_type
-        if not isinstance(write, ir.Update) or not isinstance(kind, SetType) or kind.element != self.method.node_type:
+        if not isinstance(write, ir.Update) or not isinstance(kind, SetType) or kind.element != self.node_type:
             return False
         return write.operator in ("add", "discard") and self._is_node(write.arguments[0])
 
     def _is_node(self, value: ir.Expr) -> bool:
-        return self._path(value, frozenset()) == self.method.node
+        return self._path(value, frozenset()) == self.node
 
     def _path(self, value: ir.Expr | None, visited: frozenset[int]) -> tuple[str, ...] | None:
         """Return the argument and the fields that an expression always equals, such as ("m", "dst"), or None."""

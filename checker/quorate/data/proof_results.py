@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Self
 
+from quorate.data.atomic_steps import AtomicSteps
 from quorate.data.errors import Diagnostic, Exit, Span
 from quorate.data.liveness_proof import LivenessOutcome
 from quorate.data.next_steps import FalseElsewhere, MissingLemma
@@ -95,6 +96,7 @@ class ProofResult(Renderable):
     gaps: tuple[ProofGap, ...] = ()
     is_smallest: bool = False
     failing: str | None = None
+    atomic_steps: AtomicSteps = AtomicSteps()
     found: tuple[FoundLemma, ...] = ()
     why_no_lemmas: InferenceFailure | None = None
     bounds: tuple[ProofBound, ...] = ()

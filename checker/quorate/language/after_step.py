@@ -194,20 +194,28 @@ def _followed_by(model: Any, methods: list[AfterStep], action: Action) -> Action
     if len(action.arg_names) < message_count or set(action.arg_names[message_count:]) != action.arguments.keys():
         # The compiler reports the signature.
         return action
-    bound, calls = [], []
+    bound = []
     # The bodies that have run so far: a method also sees the writes of the earlier ones.
     bodies = [action.body]
     for method in methods:
         node = _acting_node(model, action, method)
         seen = replace(method, node=node) if node else _without_node(model, action, method, bodies)
-        if seen.runs_for_all:
-            calls.append(f"for node_ in self.{method.node_type.name}: self.{method.name}(node_)")
-        elif node:
-            calls.append(f"self.{method.name}({'.'.join(node)})")
         bodies += [model._meta.lookup(method.name)] if node or seen.runs_for_all else []
         bound.append(seen)
-    body = _step_body(action.body, action.arg_names, tuple(calls)) if calls else action.body
+    calls = after_step_calls(bound)
+    body = _step_body(action.body, action.arg_names, calls) if calls else action.body
     return replace(action, body=body, after_steps=tuple(bound))
+
+
+def after_step_calls(methods: Iterable[AfterStep]) -> tuple[str, ...]:
+    """Return the source of the statements that run the `@after_step` methods of one action."""
+    calls = []
+    for method in methods:
+        if method.runs_for_all:
+            calls.append(f"for node_ in self.{method.node_type.name}: self.{method.name}(node_)")
+        elif method.node:
+            calls.append(f"self.{method.name}({'.'.join(method.node)})")
+    return tuple(calls)
 
 
 def _without_node(model: Any, action: Action, method: AfterStep, bodies: list[Any]) -> AfterStep:

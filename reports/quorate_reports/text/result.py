@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from quorate.data.atomic_steps import AtomicSteps
 from quorate.data.errors import Diagnostic, join_names
 from quorate.data.nouns import pluralize
 from quorate.data.reasons.advice import (
@@ -158,7 +159,13 @@ def write_headline(page: TextPage, result: CheckResult) -> None:
 
 def format_headline(result: CheckResult) -> str:
     """Return the overall verdict of a check as one sentence."""
-    return _describe_verdict(result) + (f", for {result.earlier_text}" if result.earlier_text else "")
+    text = f", for {result.earlier_text}" if result.earlier_text else ""
+    return _describe_verdict(result) + text + (format_atomic_steps(result.atomic_steps) if result else "")
+
+
+def format_atomic_steps(steps: AtomicSteps) -> str:
+    """Return the end of a passing headline, which names the steps that no injected crash has interrupted."""
+    return f"; this assumes that {printable(steps.describe())}" if steps else ""
 
 
 def _describe_verdict(result: CheckResult) -> str:

@@ -140,6 +140,13 @@ def _has_new_after_steps(model: Model) -> bool:
     return is_replaced or runs_for_all or bool(model._surviving_records)
 
 
+def _has_interrupted_steps(model: Model) -> bool:
+    # Of the actions that `with_faults` counts as crashes, only "crash" itself is a whole step.
+    crashes = (action for action in model._meta.actions if model.fault_actions.get(action.name) == "crash")
+    return model._failing is not None and any(action.name != "crash" for action in crashes)
+
+
+INTERRUPTED_STEPS = "interrupted-steps"
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
@@ -160,6 +167,7 @@ CORRECTIONS = (
     Correction("row-order", "1.6.0", "locking reads without order_by", _locks_unordered_rows, forces_restart=False),
     Correction("row-ids", "1.6.0", "the ids that create() takes", _has_sequence, forces_restart=True),
     Correction("after-step", "2.0.0", "the records of @after_step", _has_new_after_steps, forces_restart=True),
+    Correction(INTERRUPTED_STEPS, "2.0.0", "crashes inside a step", _has_interrupted_steps, forces_restart=False),
 )
 
 

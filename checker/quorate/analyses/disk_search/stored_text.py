@@ -13,6 +13,7 @@ from pathlib import Path
 from types import FunctionType
 from typing import Any
 
+from quorate.analyses.compatibility.corrections import INTERRUPTED_STEPS
 from quorate.analyses.disk_search.checkpoint import CheckpointCodec
 from quorate.analyses.disk_search.resume_key import compute_resume_key
 from quorate.analyses.disk_search.search_directory import (
@@ -27,9 +28,10 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.errors import QuorateError, UsageError, join_names
 from quorate.language.code_analysis.call_graph import CallGraph, function_tree
 from quorate.language.code_analysis.members import member_functions
+from quorate.language.faults.interrupted_steps import InterruptedStep
 from quorate.language.history.erasure import is_history_override
 from quorate.language.loading.earlier_texts import earlier_models, kept_parameters, members_by_origin
-from quorate.language.model import Model
+from quorate.language.model import Model, derive_model
 from quorate.language.transform.generated_steps import with_lock_cycle_check
 
 
@@ -47,15 +49,26 @@ def model_to_resume(model: type[Model], folder: Path) -> type[Model]:
     Raises UsageError if a user's override could behave differently in the two texts.
     """
     metadata = read_json(folder / METADATA_FILE)
-    if metadata is None or not earlier_models(model) or _has_stored_key(model, folder, metadata):
+    if metadata is None:
         return model
-    earlier = next((text for text in earlier_models(model) if _has_stored_key(text, folder, metadata)), None)
+    current = _with_stored_crashes(model, metadata)
+    if not earlier_models(model) or _has_stored_key(current, folder, metadata):
+        return current
+    texts = {text: _with_stored_crashes(text, metadata) for text in earlier_models(model)}
+    earlier = next((text for text in texts if _has_stored_key(texts[text], folder, metadata)), None)
     if earlier is not None:
         _reject_overrides(model, earlier, folder)
     elif metadata["model"] == model.__name__ and metadata.get("format", 1) < FORMAT_VERSION:
         # With such an override, Quorate 1.6.0 stored a key that mixes two texts. The user has edited nothing.
         _reject_overrides(model, earlier_models(model)[-1], folder)
-    return earlier or model
+    return current if earlier is None else texts[earlier]
+
+
+def _with_stored_crashes(model: type[Model], metadata: dict[str, Any]) -> type[Model]:
+    """Keep every step atomic if the stored search interrupts none. Its verdict then names those that a crash could."""
+    if INTERRUPTED_STEPS in metadata.get("corrections", ()) or not model._declarations(InterruptedStep):
+        return model
+    return derive_model(model, {"_interrupts_steps": False}) if model._interrupts_steps else model
 
 
 def _reject_overrides(model: type[Model], earlier: type[Model], folder: Path) -> None:

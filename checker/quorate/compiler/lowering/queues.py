@@ -43,7 +43,11 @@ def queue_of(ctx: LoweringContext, message: ir.Expr, network: ir.Target, kind: N
 
 
 def bounded_send(ctx: LoweringContext, kind: NetworkType, send: ir.Update, node: ast.AST) -> tuple[ir.Statement, ...]:
-    """Return a send with the guards of `late=` and of a capacity that prunes."""
+    """Return a send with the guards of `late=` and of a capacity that prunes, and with any crash point."""
+    return *_guarded_send(ctx, kind, send, node), *ctx.crash_point
+
+
+def _guarded_send(ctx: LoweringContext, kind: NetworkType, send: ir.Update, node: ast.AST) -> tuple[ir.Statement, ...]:
     if not pruning_networks(ctx.model):
         return guard_send(ctx, send)
     marker = ir.send_marker(ctx.new_site(ir.SEND, node))

@@ -56,6 +56,8 @@ def resolve_declarations(model: Any, resolver: Resolver) -> None:
     attributes["_guards"] = {}
     meta.actions = _resolve_actions(model, resolver)
     meta.expands_properties = resolver.is_concrete and any(prop.each for prop in cls._meta.model_properties())
+    if cls._failing is not None and "crash" in cls.fault_actions.values():
+        cls._plan_crashes(model)
 
 
 def _select_variables(model: Any) -> dict[str, Type]:

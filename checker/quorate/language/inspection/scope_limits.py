@@ -52,7 +52,9 @@ def length_parameters(model: Model, among: Collection[str]) -> tuple[str, ...]:
 def _named_parts(model: Model) -> Iterator[tuple[str, Declaration]]:
     """Yield each declaration in a model's variables and arguments once, with its name or else that of its place."""
     pending = [(name, declared) for name, declared in model._declared.items() if not name.startswith("_")]
-    for action in model._declarations(ActionDeclaration).values():
+    # A crash inside a step has the arguments of that step, and one whose range is no limit.
+    actions = model._declarations(ActionDeclaration).values()
+    for action in (action for action in actions if model.fault_actions.get(action.name) != "crash"):
         pending += [(f"{action.name}.{name}", declared) for name, declared in action.arguments.items()]
     pending += [(name, kind) for prop in type(model)._meta.model_properties() for name, kind in prop.each]
     seen = set()

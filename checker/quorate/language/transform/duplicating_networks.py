@@ -20,8 +20,8 @@ from quorate.language.transform.modules import GeneratedModule
 from quorate.language.transform.templates import template
 from quorate.language.types import NetworkType
 
-NETWORK_FAULTS = ("loss", "duplication", "repeat")
-"""The kinds of `fault_actions` that receive a message on behalf of the network."""
+RECEIVING_FAULTS = ("loss", "duplication", "repeat", "crash")
+"""The kinds of `fault_actions` that can receive a message, but are no handlers."""
 
 
 @dataclass(frozen=True)
@@ -79,7 +79,7 @@ def _handlers(model: Any) -> dict[str, Any]:
         for name, action in model._declarations(ActionDeclaration).items()
         # The compiler reports a handler that has no parameter for its message.
         if action.message is not None and action.arg_names
-        if not isinstance(action, DuplicateDelivery) and model.fault_actions.get(name) not in NETWORK_FAULTS
+        if not isinstance(action, DuplicateDelivery) and model.fault_actions.get(name) not in RECEIVING_FAULTS
     }
 
 

@@ -6,14 +6,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate.language.actions import action, receive, require, within
+from quorate.language.actions import action, receive, require, run_until_send, within
 from quorate.language.collections import Set
 from quorate.language.declarations import Int
 from quorate.language.params import Param
 from quorate.language.transform.templates import Block, template
 
 GLOBALS = {"Int": Int, "Param": Param, "Set": Set, "action": action, "receive": receive}
-GLOBALS |= {"require": require, "within": within}
+GLOBALS |= {"require": require, "within": within, "run_until_send": run_until_send}
 """The global namespace of the generated code."""
 
 # -- declarations
@@ -54,10 +54,24 @@ def crash(Base: Any, ROLLBACK: Block, RESETS: Block) -> None:
         RESETS()
 
     @action(i=Base.NODE)
-    def restart(self: Any, i: Any) -> None:
+    def RESTART(self: Any, i: Any) -> None:
         """A node that is down comes back."""
         require(i in self.down)
         self.down.discard(i)
+
+
+@template
+def interrupted_step(
+    DECLARE: Any, GUARD: Block, ARGUMENTS: Any, AFTER_STEPS: Block, NODE: Any, after_send: int
+) -> None:
+    @DECLARE
+    def NAME(self: Any, *PARAMETERS: Any) -> None:
+        """A node goes down inside a step, right after a send."""
+        require(self.crashed < self.crashes)
+        GUARD()
+        run_until_send(after_send, lambda: self.ACTION(*ARGUMENTS))
+        AFTER_STEPS()
+        self.crash(NODE)
 
 
 @template

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 from quorate.codegen.packing.layout import StateLayout
 from quorate.compiler.stubs import NetworkOperator
 from quorate.language.actions import StepPruned
+from quorate.language.crash_points import count_send
 from quorate.language.declarations import Declaration
 from quorate.language.runtime.interpreter import Interpreter
 from quorate.language.types import NetworkValue, RecordValue, StatePath, Type, WorkingState
@@ -125,6 +126,7 @@ class UnreadNetwork(ComparableNetwork):
         link = [self._kind.link(checked)] if self._kind.form == "fifo" else []
         self._updates.add(self._name, "add", *link, checked)
         self._view._sent.append(checked)
+        count_send()
 
     def discard(self, message: Any) -> None:
         if self._can_defer() and self._kind.form != "fifo" and message in self._kind.union:

@@ -42,7 +42,7 @@ from quorate_reports.commands.prove.validation import describe_mistranslation
 from quorate_reports.text.console import BAD, BOLD, DIM, WARN, TextPage
 from quorate_reports.text.details import doc_first_line
 from quorate_reports.text.proof_scope import format_scope, unstated_node_counts, write_limits
-from quorate_reports.text.result import write_saved_files, write_warnings
+from quorate_reports.text.result import format_atomic_steps, write_saved_files, write_warnings
 from quorate_reports.text.step_labels import with_step_labels
 from quorate_reports.text.styled import Segment
 from quorate_reports.text.trace import write_trace
@@ -198,6 +198,7 @@ def proof_headline(result: ProofResult) -> str:
             return printable(reason[:1].upper() + reason[1:])
         case Proved() | Holds() | HoldsWithinBounds():
             assumptions = format_assumptions(item.proof for item in result.properties)
+            assumptions += format_atomic_steps(result.atomic_steps)
             return _proved_headline(result) + assumptions + format_skipped_count(result)
 
 

@@ -12,7 +12,9 @@ from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
+from quorate.data.proof_results import ProofResult
 from quorate.data.proof_scope import ProofScope
+from quorate.data.results import CheckResult
 from quorate_reports.commands.suite.scopes import (
     Configuration,
     describe_configurations,
@@ -91,7 +93,13 @@ class PropertyEvidence:
         options = (
             [f"the options {self._options.removeprefix('with ')}"] if len(self._options) > MAX_OPTIONS_WIDTH else []
         )
-        return list(dict.fromkeys([*fairness, *stated, *self._delivery_assumptions(), *options]))
+        return list(dict.fromkeys([*fairness, *stated, *self._delivery_assumptions(), *self._atomic_steps(), *options]))
+
+    def _atomic_steps(self) -> list[str]:
+        """Name the steps that the injected crashes do not interrupt. They are no part of a claim."""
+        results = (outcome.result for outcome, _ in self.findings)
+        assumed = (result.atomic_steps for result in results if isinstance(result, CheckResult | ProofResult))
+        return [f"that {steps.describe()}" for steps in assumed if steps]
 
     def _delivery_assumptions(self) -> list[str]:
         """Say if the searches or the proofs rest on a default network with `loss=False`."""

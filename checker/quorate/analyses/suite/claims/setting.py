@@ -12,6 +12,7 @@ from quorate.data.errors import join_names
 from quorate.data.proof_scope import ScopeLimit
 from quorate.data.results import ActionCoverage
 from quorate.language.fair_loss import default_networks, implicitly_lossy_networks
+from quorate.language.faults.interrupted_steps import InterruptedStep
 from quorate.language.model import Model
 from quorate.language.networks import DuplicatingNetworkType
 from quorate.language.params import evaluate_constant
@@ -39,6 +40,8 @@ def describe_setting(model: Model, limits: Iterable[ScopeLimit], actions: Iterab
     written = (action for action in actions if action.label == action.name)
     # The faults of a network are recorded above, whether or not they are steps.
     faults = {*loss_actions(model._meta.variables), *model._declarations(DuplicateDelivery)}
+    # A crash inside a step disappears when the step saves before it sends.
+    faults.update(model._declarations(InterruptedStep))
     own = (action for action in written if action.name not in faults)
     return setting | {f"fires {action.name}": "yes" if action.generated else "no" for action in own}
 
