@@ -96,7 +96,7 @@ class ProofResult(Renderable):
     gaps: tuple[ProofGap, ...] = ()
     is_smallest: bool = False
     failing: str | None = None
-    atomic_steps: AtomicSteps = AtomicSteps()
+    atomic_steps: AtomicSteps = field(default_factory=AtomicSteps)
     found: tuple[FoundLemma, ...] = ()
     why_no_lemmas: InferenceFailure | None = None
     bounds: tuple[ProofBound, ...] = ()

@@ -7,6 +7,7 @@ from quorate_models.paxos_paper.bugs import (
     CountsAcrossProposals,
     CountsStalePromises,
     ForgetsPromiseOnRestart,
+    PromisesBeforeSaving,
     ReusesNumberOnRestart,
 )
 from quorate_models.paxos_paper.model import PaxosPaper
@@ -19,5 +20,6 @@ __all__ = [
     "CountsStalePromises",
     "ForgetsPromiseOnRestart",
     "PaxosPaper",
+    "PromisesBeforeSaving",
     "ReusesNumberOnRestart",
 ]

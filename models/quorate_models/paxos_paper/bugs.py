@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate import violates
+from quorate import require, violates, with_faults
 from quorate_models.paxos_paper.model import PaxosPaper
 
 
@@ -97,3 +97,21 @@ class CountsAcrossProposals(PaxosPaper):
         self.acceptances[k][m.number].add(m.src)
         if len({a for n in self.Number for a in self.acceptances[k][n]}) >= self.majority:
             self.learned[k] = m.value
+
+
+class PromisesBeforeSaving(with_faults(PaxosPaper, crash={"Acceptor": 1})):
+    """An acceptor sends its promise before it saves it, so a crash between the two breaks the promise."""
+
+    expected = violates(
+        "agreement",
+        found_at={"acceptors": 1, "learners": 1, "ballots": 2},
+        hidden_at={"acceptors": 1, "learners": 1, "ballots": 2, "crashes": 0},
+    )
+
+    def on_prepare(self, m, a):
+        """An acceptor that is up responds first (violates 2.5)."""
+        require(a not in self.down)
+        if m.number > self.promised[a]:
+            self.promised[a] = m.number
+            self.network.send(self.Promise(a, m.src, m.number, self.accepted[a]))
+            self.save(a)

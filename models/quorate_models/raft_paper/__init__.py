@@ -12,6 +12,7 @@ from quorate_models.raft_paper.bugs import (
     IgnoresPrevLogTerm,
     KeepsConflictingEntries,
     TruncatesWithoutConflict,
+    VotesBeforeSaving,
     VotesForOutdatedLog,
     WaitsAfterRestart,
 )
@@ -28,6 +29,7 @@ __all__ = [
     "RaftPaper",
     "Stable",
     "TruncatesWithoutConflict",
+    "VotesBeforeSaving",
     "VotesForOutdatedLog",
     "WaitsAfterRestart",
 ]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate import Bool, Map, require, violates
+from quorate import Bool, Map, require, violates, with_faults
 from quorate_models.raft_paper.history import RaftPaper
 from quorate_models.raft_paper.progress import Stable
 
@@ -148,3 +148,23 @@ class WaitsAfterRestart(Stable):
         """A waiting server never times out (violates 5.2)."""
         require(not self.awaits_leader[i])
         super().start_election(i)
+
+
+class VotesBeforeSaving(with_faults(RaftPaper, crash=1)):
+    """A server sends its vote before it persists votedFor, so it can vote again after a crash between the two."""
+
+    expected = violates(
+        "election_safety",
+        found_at={"max_term": 1, "max_log": 0},
+        hidden_at={"max_term": 1, "max_log": 0, "crashes": 0},
+    )
+
+    def on_request_vote(self, m):
+        """A server that is up responds first (violates Figure 2, persistent state)."""
+        i = m.dst
+        require(i not in self.down)
+        self.update_term(i, m.term)
+        granted = m.term == self.current_term[i] and self.voted_for[i] in (None, m.src) and self.is_up_to_date(m)
+        self.network.send(self.VoteReply(i, m.src, self.current_term[i], granted))
+        if granted:
+            self.voted_for[i] = m.src

@@ -140,10 +140,14 @@ def _has_new_after_steps(model: Model) -> bool:
     return is_replaced or runs_for_all or bool(model._surviving_records)
 
 
-def _has_interrupted_steps(model: Model) -> bool:
-    # Of the actions that `with_faults` counts as crashes, only "crash" itself is a whole step.
-    crashes = (action for action in model._meta.actions if model.fault_actions.get(action.name) == "crash")
-    return model._failing is not None and any(action.name != "crash" for action in crashes)
+def _may_interrupt_steps(model: Model) -> bool:
+    """Return True even if no step needs an interruption yet. An edit that adds one is then not taken for an upgrade."""
+    if model._failing is None or not model._interrupts_steps:
+        return False
+    # Few models get this far, so fault injection is imported lazily.
+    from quorate.language.faults.interrupted_steps import InterruptedStep
+
+    return bool(model._declarations(InterruptedStep))
 
 
 INTERRUPTED_STEPS = "interrupted-steps"
@@ -167,7 +171,7 @@ CORRECTIONS = (
     Correction("row-order", "1.6.0", "locking reads without order_by", _locks_unordered_rows, forces_restart=False),
     Correction("row-ids", "1.6.0", "the ids that create() takes", _has_sequence, forces_restart=True),
     Correction("after-step", "2.0.0", "the records of @after_step", _has_new_after_steps, forces_restart=True),
-    Correction(INTERRUPTED_STEPS, "2.0.0", "crashes inside a step", _has_interrupted_steps, forces_restart=False),
+    Correction(INTERRUPTED_STEPS, "2.0.0", "crashes inside a step", _may_interrupt_steps, forces_restart=False),
 )
 
 
