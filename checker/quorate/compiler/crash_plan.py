@@ -26,6 +26,7 @@ from quorate.language.faults.guards import actor_type
 from quorate.language.faults.interrupted_steps import SEND_NUMBER, InterruptedStep, crashing_node, may_send
 from quorate.language.model import Model, with_history
 from quorate.language.params import evaluate_constant
+from quorate.language.processes.declarations import Process
 from quorate.language.types import IntType, MapType, NetworkType, NodeType, Type
 
 MAX_SENDS = 64
@@ -122,8 +123,12 @@ class _CrashPlanner:
         return int(sends) if can_stop or not sends else None
 
     def _is_node_state(self, name: str, kind: Type) -> bool:
-        is_record = self.model._declared[name]._is_history or name in self.model._surviving_records
-        return isinstance(kind, MapType) and kind.key_type == self.node_type and not is_record
+        """Return True for a variable with an entry for each node, whose late write a crash may skip."""
+        declared = self.model._declared[name]
+        is_record = declared._is_history or name in self.model._surviving_records
+        # A durable process would resume at the start of the step, with the locals that the step has changed.
+        is_position = isinstance(declared, Process) and self._is_durable(name)
+        return isinstance(kind, MapType) and kind.key_type == self.node_type and not is_record and not is_position
 
     def _is_durable(self, name: str) -> bool:
         declared = self.model._declared[name]

@@ -101,6 +101,8 @@ class Participants:
         in_network = failure in ("loss", "duplication")
         node = None if in_network else self._acting_node(step, received) or self._sole_party(step)
         chosen = {name: value for name, value in step.arguments.items() if received is None or value is not received}
+        # The title of a step that a crash has cut short would hide the crash.
+        title = "" if failure == "crash" and step.sent else step.title
         return StepData(
             step.action,
             {name: value_to_data(value) for name, value in step.arguments.items()},
@@ -111,7 +113,7 @@ class Participants:
             failure="duplication" if failure == "repeat" else failure,
             is_tick=step.action in self._ticks,
             is_guess=is_guess,
-            title=title_in_trace(with_source_names(self._model, step.action, step.title), node, step.action, chosen)
+            title=title_in_trace(with_source_names(self._model, step.action, title), node, step.action, chosen)
             or step_labels(self._model).get(step.action, ""),
             condition=select_condition(step),
         )
@@ -347,7 +349,8 @@ class Participants:
         """Return the node that takes a step: the recipient, else the sole sender, else the first node argument."""
         candidates = [] if received is None else [getattr(received, name, None) for name in RECIPIENT_FIELDS]
         senders = {getattr(message, "src", None) for message in step.sent}
-        if received is None and len(senders) == 1 and step.action not in self._process_steps:
+        is_of_argument = step.action in self._process_steps or self._fault_kind(step.action) == "crash"
+        if received is None and len(senders) == 1 and not is_of_argument:
             candidates += senders
         # A model may keep its messages in a plain set, and pass one as an argument.
         records = [value for value in step.arguments.values() if isinstance(value, RecordValue)]
