@@ -22,6 +22,7 @@ from quorate.compiler.unobserved_writes import ActingNode
 from quorate.data.atomic_steps import AtomicSteps
 from quorate.language.actions import Action, written_body
 from quorate.language.after_step import after_step_calls
+from quorate.language.fair_loss import assumes_delivery
 from quorate.language.faults.guards import actor_type
 from quorate.language.faults.interrupted_steps import SEND_NUMBER, InterruptedStep, crashing_node, may_send
 from quorate.language.model import Model, with_history
@@ -57,11 +58,8 @@ def _with_send_numbers(interruption: Action, numbers: Type) -> Action:
 
 
 def _has_reliable_network(model: Model) -> bool:
-    return any(
-        not (model._declared[name]._allows_loss(model._resolver) if kind.form == "set" else kind.loss)
-        for name, kind in model._meta.variables.items()
-        if isinstance(kind, NetworkType)
-    )
+    networks = (kind for kind in model._meta.variables.values() if isinstance(kind, NetworkType))
+    return assumes_delivery(model) or any(kind.form != "set" and not kind.loss for kind in networks)
 
 
 class _CrashPlanner:

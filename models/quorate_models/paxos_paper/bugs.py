@@ -99,7 +99,7 @@ class CountsAcrossProposals(PaxosPaper):
             self.learned[k] = m.value
 
 
-class PromisesBeforeSaving(with_faults(PaxosPaper, crash={"Acceptor": 1})):
+class PromisesBeforeSaving(with_faults(PaxosPaper, crash={"Acceptor": 1})):  # type: ignore[misc]
     """An acceptor sends its promise before it saves it, so a crash between the two breaks the promise."""
 
     expected = violates(

@@ -150,7 +150,7 @@ class WaitsAfterRestart(Stable):
         super().start_election(i)
 
 
-class VotesBeforeSaving(with_faults(RaftPaper, crash=1)):
+class VotesBeforeSaving(with_faults(RaftPaper, crash=1)):  # type: ignore[misc]
     """A server sends its vote before it persists votedFor, so it can vote again after a crash between the two."""
 
     expected = violates(
