@@ -33,7 +33,9 @@ def describe_largest(configurations: Sequence[Configuration], model: ModelFacts)
     """Describe the configurations that no other one exceeds, with one phrase for each grid."""
 
     def exceeds(large: Configuration, small: Configuration) -> bool:
-        pairs = [(_value(large, name), _value(small, name)) for name in {*large, *small}]
+        # A search with faults is omitted too, if one without them is larger.
+        names = {*large, *(name for name in small if "." in name)}
+        pairs = [(_value(large, name), _value(small, name)) for name in names]
         differences = [(a, b) for a, b in pairs if a != b]
         return bool(differences) and all(type(a) is type(b) is int and a > b for a, b in differences)
 
