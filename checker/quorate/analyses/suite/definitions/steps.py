@@ -23,6 +23,7 @@ from quorate.analyses.suite.definitions.operand_order import OperandSorter
 from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
 from quorate.language.actions import Action, ActionDeclaration, require, within
 from quorate.language.code_analysis.call_graph import is_library_function
+from quorate.language.faults.interrupted_steps import InterruptedStep
 from quorate.language.model import Model
 from quorate.language.source.writes import own_write, written_variable
 from quorate.language.transform.generated_steps import transaction_of
@@ -46,6 +47,9 @@ class StepSource(ModelSource):
 
     def __init__(self, model: Model) -> None:
         super().__init__(model)
+        # A crash inside a step has no code of its own, and comes and goes with the order of the step's statements.
+        interruptions = model._declarations(InterruptedStep)
+        self._actions = [action for action in model._meta.actions if action.name not in interruptions]
         self._effects = PurityTest(self.calls)
         self._members = {name: member for cls in reversed(self.classes) for name, member in vars(cls).items()}
         self._normal_form = functools.cache(self._normalize)
@@ -96,7 +100,7 @@ class StepSource(ModelSource):
     def _describe_steps(self) -> StepCode:
         actions = []
         writers: dict[str, list[str]] = {name: [] for name in self.variables}
-        for action in self.model._meta.actions:
+        for action in self._actions:
             code = self.fingerprint(action.name, (action.kind, action.body, self._domains(action)))
             actions.append(code)
             written = {name for statement in self.statements(action.body) for name in self.writes(statement)}
@@ -134,7 +138,7 @@ class StepSource(ModelSource):
 
     def _find_inputs(self) -> set[str]:
         """Return the names that a step reads for another purpose than an assertion or their own update."""
-        roots = {item.root for action in self.model._meta.actions for item in self.statements(action.body)}
+        roots = {item.root for action in self._actions for item in self.statements(action.body)}
         return {name for root in roots for node in self._normal_form(root)[0].body for name in _inputs_of(node)}
 
     def _callees(self, function: FunctionType, node: ast.AST) -> list[FunctionType]:
@@ -148,7 +152,7 @@ class StepSource(ModelSource):
     def assertions(self) -> list[Fingerprinted]:
         """Return each assertion, with the `steps` "advance/0" if it is the first one of the action `advance`."""
         by_source: dict[ast.stmt, Fingerprinted] = {}
-        for action in self.model._meta.actions:
+        for action in self._actions:
             assertions = [
                 item for item in self.statements(action.body) if isinstance(item.inlined, ast.Assert | ast.Raise)
             ]
@@ -162,7 +166,7 @@ class StepSource(ModelSource):
     def bounds(self, is_selected: Callable[[ast.stmt], bool]) -> list[Fingerprinted]:
         return [
             replace(self.fingerprint(bound_name(bound.function, bound.written), code), steps=(action.name,))
-            for action in self.model._meta.actions
+            for action in self._actions
             for bound, code in self._prefixes(action.body)
             if is_selected(bound.written)
         ]
