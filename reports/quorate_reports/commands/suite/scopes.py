@@ -31,16 +31,24 @@ def describe_configurations(configurations: Sequence[Configuration], model: Mode
 
 def describe_largest(configurations: Sequence[Configuration], model: ModelFacts) -> list[str]:
     """Describe the configurations that no other one exceeds, with one phrase for each grid."""
+    largest = [small for small in configurations if not any(_exceeds(large, small) for large in configurations)]
+    return [_describe_grid(grid, model) or "at the defaults" for grid in _grids(largest)]
+
+
+def without_small_fault_searches(configurations: Sequence[Configuration]) -> list[Configuration]:
+    """Omit each configuration with a fault budget if one without that budget is larger in the other parameters."""
 
     def exceeds(large: Configuration, small: Configuration) -> bool:
-        # A search with faults is omitted too, if one without them is larger.
-        names = {*large, *(name for name in small if "." in name)}
-        pairs = [(_value(large, name), _value(small, name)) for name in names]
-        differences = [(a, b) for a, b in pairs if a != b]
-        return bool(differences) and all(type(a) is type(b) is int and a > b for a, b in differences)
+        budgets = {name for name in small.keys() - large.keys() if "." not in name}
+        return bool(budgets) and _exceeds(large, {name: small[name] for name in small.keys() - budgets})
 
-    largest = [small for small in configurations if not any(exceeds(large, small) for large in configurations)]
-    return [_describe_grid(grid, model) or "at the defaults" for grid in _grids(largest)]
+    return [small for small in configurations if not any(exceeds(large, small) for large in configurations)]
+
+
+def _exceeds(large: Configuration, small: Configuration) -> bool:
+    pairs = [(_value(large, name), _value(small, name)) for name in {*large, *small}]
+    differences = [(a, b) for a, b in pairs if a != b]
+    return bool(differences) and all(type(a) is type(b) is int and a > b for a, b in differences)
 
 
 def has_defaults(configuration: Configuration, model: ModelFacts) -> bool:

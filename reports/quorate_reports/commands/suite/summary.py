@@ -20,7 +20,7 @@ from quorate.data.proof_scope import ScopeLimit
 from quorate.data.trace import TEMPORAL_KINDS, violation_name
 from quorate_reports.commands.suite.blocks import SummaryBlock, fits_one_block, summary_block
 from quorate_reports.commands.suite.evidence import BY_WEIGHT, PropertyEvidence
-from quorate_reports.commands.suite.scopes import Configuration, describe_largest
+from quorate_reports.commands.suite.scopes import Configuration, describe_largest, without_small_fault_searches
 from quorate_reports.text.proof_scope import format_limits
 from quorate_reports.text.properties import LIVENESS_KINDS
 from quorate_reports.text.values import printable
@@ -97,7 +97,11 @@ def summarize(
             if is_short and fits_one_block(of_model, evidence):
                 # The topics belong to the suite, so only its sole model can list them.
                 omitted, topics = (topics, []) if len(labels) == 1 else ([], topics)
-                largest = _largest([values for item in of_model for values in item.searched], of_model[0].model)
+                configurations: list[Configuration] = [values for item in of_model for values in item.searched]
+                if len(suites) > 1:
+                    # The summary of several protocols has to fit on a screen.
+                    configurations = without_small_fault_searches(configurations)
+                largest = _largest(configurations, of_model[0].model)
                 blocks.append(summary_block(label, of_model, largest, omitted))
             else:
                 in_rows += of_model
