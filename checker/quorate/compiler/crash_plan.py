@@ -19,7 +19,7 @@ from quorate.compiler.late_writes import LateStatements
 from quorate.compiler.lowering.scope import SharedScope
 from quorate.compiler.source import SourceCache
 from quorate.compiler.unobserved_writes import ActingNode
-from quorate.data.atomic_steps import AtomicSteps
+from quorate.data.proof_scope import AtomicSteps
 from quorate.language.actions import Action, written_body
 from quorate.language.after_step import after_step_calls
 from quorate.language.fair_loss import assumes_delivery
@@ -45,21 +45,15 @@ def plan_crashes(model: Model) -> None:
         full = with_history(model)._meta
         kept = {action.name: action.arguments[SEND_NUMBER] for action in full.actions if action.name in declared}
         atomic = full.atomic_steps.names
+    unused = declared.keys() - kept.keys()
+    actions = ((action.name, action) for action in meta.actions if action.name not in unused)
     meta.actions = tuple(
-        _with_send_numbers(action, kept[action.name]) if action.name in declared else action
-        for action in meta.actions
-        if action.name in kept or action.name not in declared
+        replace(action, arguments={**action.arguments, SEND_NUMBER: kept[name]}) if name in kept else action
+        for name, action in actions
     )
-    meta.atomic_steps = AtomicSteps(atomic, is_all=_has_reliable_network(model))
-
-
-def _with_send_numbers(interruption: Action, numbers: Type) -> Action:
-    return replace(interruption, arguments={**interruption.arguments, SEND_NUMBER: numbers})
-
-
-def _has_reliable_network(model: Model) -> bool:
-    networks = (kind for kind in model._meta.variables.values() if isinstance(kind, NetworkType))
-    return assumes_delivery(model) or any(kind.form != "set" and not kind.loss for kind in networks)
+    networks = (kind for kind in meta.variables.values() if isinstance(kind, NetworkType))
+    is_reliable = assumes_delivery(model) or any(kind.form != "set" and not kind.loss for kind in networks)
+    meta.atomic_steps = AtomicSteps(atomic, is_all=is_reliable)
 
 
 class _CrashPlanner:

@@ -6,12 +6,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Self
 
-from quorate.data.atomic_steps import AtomicSteps
 from quorate.data.errors import Diagnostic, Exit, Span
 from quorate.data.liveness_proof import LivenessOutcome
 from quorate.data.next_steps import FalseElsewhere, MissingLemma
 from quorate.data.obligations import CompleteSearch, Diagnosis, IncompleteUses
-from quorate.data.proof_scope import ProofScope
+from quorate.data.proof_scope import AtomicSteps, ProofScope
 from quorate.data.property_kinds import PropertyKind
 from quorate.data.reasons import parameterized
 from quorate.data.reasons.parameterized import InferenceFailure, ProofGap

@@ -1,9 +1,11 @@
-"""The scope of a verdict: the parameter values that it covers, and the limits that stayed fixed."""
+"""The scope of a verdict: the parameter values that it covers, the limits that stayed fixed, and the atomic steps."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 from typing import Any, Literal
+
+from quorate.data.errors import join_names
 
 
 @dataclass(frozen=True)
@@ -83,3 +85,24 @@ class ProofScope:
         """True if the proof covers all values of every integer parameter, and all sizes of every node type."""
         is_limited = self.fixed or self.fixed_nodes or self.is_restricted
         return any(entry.is_node_count for entry in self.free) and not is_limited
+
+
+@dataclass(frozen=True)
+class AtomicSteps:
+    """The steps inside which a crash could matter, but was not explored. It is falsy if there are none.
+
+    `names` are the actions that may write lasting state after a send, but stayed atomic. `is_all` is True on a reliable
+    network, where a crash before a send differs from the loss of its message in any step.
+    """
+
+    names: tuple[str, ...] = ()
+    is_all: bool = False
+
+    def __bool__(self) -> bool:
+        return self.is_all or bool(self.names)
+
+    def describe(self) -> str:
+        """Return a clause that follows "assumes that"."""
+        if self.is_all:
+            return "every step is atomic (the network is reliable)"
+        return f"no crash interrupts {join_names(self.names)}"

@@ -1,7 +1,4 @@
-"""The means to stop a step right after one of its sends, for `faults/interrupted_steps.py`.
-
-`compiler/lowering/crash_points.py` is the compiled counterpart.
-"""
+"""The stop of a step right after one of its sends. `compiler/lowering/crash_points.py` is the compiled counterpart."""
 
 from __future__ import annotations
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from quorate.data.atomic_steps import AtomicSteps
 from quorate.data.errors import Diagnostic, join_names
 from quorate.data.nouns import pluralize
+from quorate.data.proof_scope import AtomicSteps
 from quorate.data.reasons.advice import (
     AdviceNote,
     HiddenBugWarning,

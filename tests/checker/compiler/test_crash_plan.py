@@ -29,8 +29,8 @@ from quorate import (
     with_faults,
     within,
 )
-from quorate.data.atomic_steps import AtomicSteps
 from quorate.data.errors import Exit
+from quorate.data.proof_scope import AtomicSteps
 
 pytestmark = pytest.mark.never_sampled
 

@@ -142,12 +142,9 @@ def _has_new_after_steps(model: Model) -> bool:
 
 def _may_interrupt_steps(model: Model) -> bool:
     """Return True even if no step needs an interruption yet. An edit that adds one is then not taken for an upgrade."""
-    if model._failing is None or not model._interrupts_steps:
-        return False
-    # Few models get this far, so fault injection is imported lazily.
-    from quorate.language.faults.interrupted_steps import InterruptedStep
-
-    return bool(model._declarations(InterruptedStep))
+    # `with_faults` declares one crash between steps, and one inside each step that may send.
+    crash_count = list(model.fault_actions.values()).count("crash")
+    return model._failing is not None and model._interrupts_steps and crash_count > 1
 
 
 INTERRUPTED_STEPS = "interrupted-steps"

@@ -66,9 +66,8 @@ def model_to_resume(model: type[Model], folder: Path) -> type[Model]:
 
 def _with_stored_crashes(model: type[Model], metadata: dict[str, Any]) -> type[Model]:
     """Keep every step atomic if the stored search interrupts none. Its verdict then names those that a crash could."""
-    if INTERRUPTED_STEPS in metadata.get("corrections", ()) or not model._declarations(InterruptedStep):
-        return model
-    return derive_model(model, {"_interrupts_steps": False}) if model._interrupts_steps else model
+    is_older = model._declarations(InterruptedStep) and INTERRUPTED_STEPS not in metadata.get("corrections", ())
+    return derive_model(model, {"_interrupts_steps": False}) if is_older and model._interrupts_steps else model
 
 
 def _reject_overrides(model: type[Model], earlier: type[Model], folder: Path) -> None:

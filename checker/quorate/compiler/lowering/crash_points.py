@@ -26,9 +26,7 @@ def lower_run_until_send(
     is_last = ir.Operate(BOOL, "eq", (left, ir.Const(kind, 0)))
     count_down = ir.Assign(left.slot, ir.Operate(kind, "sub", (left, ir.Const(kind, 1))))
     ctx.crash_point = count_down, ir.Branch(is_last, (ir.Leave(label),), ())
-    try:
-        body = lower_call(ctx, step.body)
-    finally:
-        ctx.crash_point = ()
+    body = lower_call(ctx, step.body)
+    ctx.crash_point = ()
     has_stopped = ir.Guard("require", is_last, ctx.new_site("require", node, is_written=False))
     return [ir.Assign(left.slot, convert(ctx, number, kind, node)), ir.Block(label, tuple(body)), has_stopped]
