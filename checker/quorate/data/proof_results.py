@@ -10,7 +10,7 @@ from quorate.data.errors import Diagnostic, Exit, Span
 from quorate.data.liveness_proof import LivenessOutcome
 from quorate.data.next_steps import FalseElsewhere, MissingLemma
 from quorate.data.obligations import CompleteSearch, Diagnosis, IncompleteUses
-from quorate.data.proof_scope import ProofScope
+from quorate.data.proof_scope import AtomicSteps, ProofScope
 from quorate.data.property_kinds import PropertyKind
 from quorate.data.reasons import parameterized
 from quorate.data.reasons.parameterized import InferenceFailure, ProofGap
@@ -95,6 +95,7 @@ class ProofResult(Renderable):
     gaps: tuple[ProofGap, ...] = ()
     is_smallest: bool = False
     failing: str | None = None
+    atomic_steps: AtomicSteps = field(default_factory=AtomicSteps)
     found: tuple[FoundLemma, ...] = ()
     why_no_lemmas: InferenceFailure | None = None
     bounds: tuple[ProofBound, ...] = ()

@@ -140,6 +140,14 @@ def _has_new_after_steps(model: Model) -> bool:
     return is_replaced or runs_for_all or bool(model._surviving_records)
 
 
+def _may_interrupt_steps(model: Model) -> bool:
+    """Return True even if no step needs an interruption yet. An edit that adds one is then not taken for an upgrade."""
+    # `with_faults` declares one crash between steps, and one inside each step that may send.
+    crash_count = list(model.fault_actions.values()).count("crash")
+    return model._failing is not None and model._interrupts_steps and crash_count > 1
+
+
+INTERRUPTED_STEPS = "interrupted-steps"
 CORRECTIONS = (
     Correction("transactions", "0.1.0", "the transaction rules", _has_transactions, forces_restart=True),
     Correction("watches", "0.1.0", "the model zookeeper-watches", _is_zookeeper_watches, forces_restart=False),
@@ -160,6 +168,7 @@ CORRECTIONS = (
     Correction("row-order", "1.6.0", "locking reads without order_by", _locks_unordered_rows, forces_restart=False),
     Correction("row-ids", "1.6.0", "the ids that create() takes", _has_sequence, forces_restart=True),
     Correction("after-step", "2.0.0", "the records of @after_step", _has_new_after_steps, forces_restart=True),
+    Correction(INTERRUPTED_STEPS, "2.0.0", "crashes inside a step", _may_interrupt_steps, forces_restart=False),
 )
 
 
