@@ -155,16 +155,15 @@ def test_an_equivalent_step_is_verified(after, old, new):
     assert headline(result).startswith("✓ Verified: every verdict is as expected; only searched")
 
 
-@pytest.mark.parametrize(("new", "code"), [(ACK + ACK, Exit.INCONCLUSIVE), (ACK.replace("=0", "=1"), Exit.VACUOUS)])
-def test_walks_stand_in_for_z3(after, monkeypatch, new, code):
+@pytest.mark.parametrize(("new", "code"), [(ACK + ACK, Exit.HOLDS), (ACK.replace("=0", "=1"), Exit.VACUOUS)])
+def test_searches_stand_in_for_z3(after, monkeypatch, new, code):
     def give_up(*_):
         raise CannotEncode("z3 has reached its limit")
 
     monkeypatch.setattr("quorate.analyses.suite.edits.changed_actions.compare_action", give_up)
     result = after((ACK, new))
     assert result.exit_code == code
-    assert ("could not be compared" in " ".join(str(result).split())) == (code == Exit.INCONCLUSIVE)
-    assert not headline(result).startswith("✓")
+    assert result.reachably_equal == (("gossip",) if code == Exit.HOLDS else ())
 
 
 def test_without_git_the_headline_names_the_edit(after):
@@ -227,15 +226,15 @@ def test_a_local_variable_cannot_disguise_a_new_bound(after):
     assert after(edit, model=model, suite=SAFETY.replace("2 }", "2, top = 1 }")).lost_claims
 
 
-def test_a_difference_that_only_z3_finds_is_a_change(after):
+def test_a_difference_that_only_z3_finds_is_verified_in_the_reachable_states(after):
     result = after(("src=p, version=0", "src=p, version=int(self.writes == 2 and self.version[p] > 0)"))
-    assert result.exit_code == Exit.VACUOUS
-    assert result.outcomes[0].differences == ("the steps of gossip changed",)
+    assert (result.exit_code, result.reachably_equal) == (Exit.HOLDS, ("gossip",))
 
 
 def test_a_change_that_two_checks_share_is_stated_once(after):
     model = MODEL + "\n\nclass Derived(Rumor):\n    pass\n"
     suite = SAFETY.replace("m.py", "m.py:Rumor") + SAFETY.replace("two", "derived").replace("m.py", "m.py:Derived")
-    [change] = after(("self.seen = True", "self.seen = not self.is_broken"), model=model, suite=suite).changes
+    unreached = "self.seen = True\n        if self.is_broken:\n            self.seen = False"
+    [change] = after(("self.seen = True", unreached), model=model, suite=suite).changes
     assert len(change.checks) == 2
     assert change.lines.count("the steps of merge changed") == 1

@@ -80,7 +80,7 @@ STAGES = [
     "previous_version.PreviousVersions._find_revision",
     "previous_version.PreviousVersions._load",
     "edits.examiner.EditExaminer.examine",
-    "edits.examiner._ClassExaminer.examine",
+    "edits.examiner._ClassExaminer._examine",
     "edits.changed_actions.compare_action",
     "outgrown_bounds.BoundAdviser.advise",
     "hunt.BugHunter.find_bugs",

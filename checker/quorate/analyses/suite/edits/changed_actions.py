@@ -112,6 +112,11 @@ class ChangedActions:
         """The actions that only their steps in the reachable states can show to be harmless."""
         return tuple(name for name in (*self.differing, *self.undecided) if self.kept.get(name) == name)
 
+    def may_narrow_proof(self, action: str) -> bool:
+        """Return True if an edit adds a threshold, beyond which a proof for any size may hold only vacuously."""
+        edits = self.edited[action] if self.general else ()
+        return any(item.new_parameters or max(item.new_numbers, default=0) > 1 for item in edits)
+
     def settle(self, equal: Collection[str], unsettled: Collection[str]) -> None:
         """Treat the actions that the searches found `equal` as such. The `unsettled` ones count as different."""
         self._equal, self._unsettled = equal, unsettled

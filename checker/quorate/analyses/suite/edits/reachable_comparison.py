@@ -43,6 +43,9 @@ from quorate.smt.values import CannotEncode
 
 WALK_BLOCKS = 8
 MAX_NAMED_LINES = 3
+ONLY_SOME_SIZES = (
+    "no search shows a difference, but a new constant or parameter may matter at a size that a proof covers"
+)
 
 
 class StepDifference(NamedTuple):
@@ -102,6 +105,8 @@ def compare_in_searches(
     `load` returns both versions for a check, and optionally for other sizes.
     """
     searches = [item for item in checks if item.is_complete_search]
+    if not searches:
+        return SearchEvidence(remarks=("the suite has no search in whose states to compare them",))
     # The report already has evidence of a change.
     if changed.unmatched or any(item.is_counted and item.has_other_steps for item in checks):
         return SearchEvidence()
@@ -126,9 +131,10 @@ def compare_in_searches(
             return SearchEvidence(examples={item: (difference.gained, difference.lost)})
         remark = f"in a reachable state, {difference.action} sends other messages or takes other arguments"
         return SearchEvidence(unsettled=(difference.action,), remarks=(remark,))
-    if comparison.unrun or not searches:
+    if comparison.unrun:
         return SearchEvidence(unsettled=actions, remarks=tuple(_describe_unrun(comparison.unrun)))
-    return SearchEvidence(actions, searches)
+    equal = tuple(action for action in actions if not changed.may_narrow_proof(action))
+    return SearchEvidence(equal, searches, remarks=() if equal == actions else (ONLY_SOME_SIZES,))
 
 
 def _describe_unrun(lines: Sequence[EditedStatement]) -> Iterator[str]:
@@ -179,8 +185,10 @@ class _ProductSearch:
             declared = model._meta.model_properties()
             return tuple(prop for prop in declared if prop.is_any_invariant and prop.name in checked)
 
-        new = ModelBuild(pair.new).for_safety(invariants(pair.new)).model
-        return _ProductBuild(InstancePair(pair.old, new, pair.renamed), self.actions, lines), invariants(new)
+        # As in the search itself, history variables would only multiply the states.
+        old, new = (ModelBuild(model).without_history().model for model in (pair.old, pair.new))
+        new = ModelBuild(new).for_safety(invariants(new)).model
+        return _ProductBuild(InstancePair(old, new, pair.renamed), self.actions, lines), invariants(new)
 
     def _walk(self, build: _ProductBuild, selected: tuple[Property, ...]) -> StepDifference | None:
         kernel = search_kernel(build, selected)
