@@ -69,7 +69,8 @@ allow = "bump, save"
 PROPERTY = "    @invariant\n    def lags"
 BUG = (
     "        self.count[c] += 1\n",
-    "        self.count[c] += 1\n        if self.count[c] == 3:\n            self.count[c] = 0\n            self.saved[c] = 1\n",
+    "        self.count[c] += 1\n        if self.count[c] == 3:\n"
+    "            self.count[c] = 0\n            self.saved[c] = 1\n",
 )
 RENAMINGS = {"top": "limit", "saved": "stored", "bump": "advance", "lags": "trails"}
 
@@ -142,7 +143,8 @@ def test_a_new_property_is_verified_and_listed():
     edit_model(" <= self.peak[c] for", " for")
     run_suite(update=True, workers=1)
     git("commit", "-am", "Check all properties")
-    new = "    @invariant\n    def peaks(self):\n        return all(self.count[c] <= self.peak[c] for c in self.Client)\n\n"
+    condition = "all(self.count[c] <= self.peak[c] for c in self.Client)"
+    new = f"    @invariant\n    def peaks(self):\n        return {condition}\n\n"
     edit_model(PROPERTY, new + PROPERTY)
     assert any("--update-behavior" in note for note in run_suite(workers=1).assert_verified().notes)
     assert run_suite(update="behavior", workers=1).updates[0].edits == ("new properties: peaks",)
