@@ -194,3 +194,15 @@ def test_a_missing_old_version_stays_undecided(project):
     result = run()
     assert result.exit_code == Exit.INCONCLUSIVE
     assert not any("counts" in note for note in result.notes)
+
+
+@pytest.mark.parametrize(("members", "code"), [("", Exit.HOLDS), ("    CORRUPT = 2\n", Exit.VACUOUS)])
+def test_a_variable_is_a_flag_only_if_it_has_a_value_that_no_run_gives_it(project, members, code):
+    model = MODEL.replace("    PRIMARY = 1\n", "    PRIMARY = 1\n" + members)
+    model = model.replace("def on_ack(self, m):\n", "def on_ack(self, m):\n" + DORMANT)
+    model = model.replace("== self.view[s])", "== self.view[s] and self.role[s] == Role.BACKUP)")
+    model = model.replace("self.acked[s] <= self.view[s]", "self.role[s] == Role.BACKUP or self.view[s] > 0")
+    project(model=model)
+    edit_model("self.role[s] == Role.BACKUP)", "self.role[s] != Role.PRIMARY and self.acked[s] <= self.view[s])")
+    edit_model("self.role[s] = Role.PRIMARY", "self.role[s] = Role.PRIMARY if self.view[s] else Role.BACKUP")
+    assert run().exit_code == code

@@ -13,7 +13,7 @@ import enum
 import itertools
 import random
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from types import FunctionType
@@ -44,9 +44,7 @@ CHOICES_PER_ATTEMPT = 4
 class DetectorFinder:
     """The lines and the values that walks reach in the searches whose states a suite's baseline records."""
 
-    def __init__(
-        self, checks: Sequence[SuiteCheck], load: Callable[[SuiteCheck], Model] = SuiteCheck.load_instance
-    ) -> None:
+    def __init__(self, checks: Sequence[SuiteCheck]) -> None:
         self._lines: set[tuple[str, int]] = set()
         self._values: dict[int, dict[tuple[str, ...], set[Any]]] = defaultdict(lambda: defaultdict(set))
         """The values of each field of a variable, by the identity of its declaration, which subclasses share."""
@@ -58,7 +56,7 @@ class DetectorFinder:
         searches = [check for check in searches if not check.is_big and not check.reduce]
         for check in searches:
             with SuppressQuorateError(), StepBudget():
-                self._models.append(load(check))
+                self._models.append(check.load_instance())
                 self._walk(self._models[-1], ATTEMPTS_PER_SUITE // len(searches))
 
     def select(self, outcome: CheckOutcome) -> StepCode:
@@ -71,7 +69,7 @@ class DetectorFinder:
         detectors = [
             variable
             for variable in outcome.code.detectors
-            if not self.varies(model, variable.name)
+            if not self._varies(model, variable.name)
             or not (variable.name in source.inputs() or isinstance(model._declared[variable.name], Network))
             or any(dormant[action] & {variable.name, None} for action in variable.steps)
         ]
@@ -110,12 +108,12 @@ class DetectorFinder:
         return step.state
 
     def _record_change(self, variable: int, before: Any, after: Any) -> None:
-        for path, old, new in _fields((), before, after):
+        for path, old, new in paired_fields((), before, after):
             self._values[variable][path] |= {value for value in (old, new) if isinstance(value, enum.Enum)}
             if old != new:
                 self._changed.add((variable, path))
 
-    def varies(self, model: Model, name: str) -> bool:
+    def _varies(self, model: Model, name: str) -> bool:
         """Return True if each field of a variable has changed, and has had every value if it is an enum."""
         if name not in model._meta.variables:
             # A search omits history variables.
@@ -151,14 +149,14 @@ class DetectorFinder:
         return any((function.__code__.co_filename, line) in self._lines for line in lines)
 
 
-def _fields(path: tuple[str, ...], old: Any, new: Any) -> Iterator[tuple[tuple[str, ...], Any, Any]]:
+def paired_fields(path: tuple[str, ...], old: Any, new: Any) -> Iterator[tuple[tuple[str, ...], Any, Any]]:
     """Yield the corresponding parts of two values, each with its field names. The entries of a map share theirs."""
     if isinstance(old, MapValue):
         for key, value in old.items():
             # A key that is no node or number names a purpose, as in `counts[Event.LOST]`.
-            yield from _fields((*path, key.name) if isinstance(key, enum.Enum) else path, value, new[key])
+            yield from paired_fields((*path, key.name) if isinstance(key, enum.Enum) else path, value, new[key])
     elif isinstance(old, RecordValue) and isinstance(new, RecordValue) and old._type == new._type:
         for name in old._type.fields:
-            yield from _fields((*path, name), getattr(old, name), getattr(new, name))
+            yield from paired_fields((*path, name), getattr(old, name), getattr(new, name))
     else:
         yield path, old, new

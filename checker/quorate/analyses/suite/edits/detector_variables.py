@@ -6,31 +6,46 @@ A baseline lists every variable that its walks have not vouched for, which can i
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable
+from enum import Enum
+from typing import Any
 
 from quorate.analyses.suite.claim import Fingerprinted
+from quorate.analyses.suite.claims.detectors import paired_fields
+from quorate.analyses.suite.edits.walks import walked_values
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_actions
 from quorate.compiler.ir_walk import locals_read, read_set, write_set
 from quorate.language.model import Model
-from quorate.language.types import BoolType, EnumType, NetworkType, Type
+from quorate.language.types import (
+    BagType,
+    BoolType,
+    EnumType,
+    NetworkType,
+    OptionType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+)
+
+_WITHOUT_FIXED_FIELDS = SetType | SeqType | BagType | UnionType | OptionType
 
 
 def true_detectors(
-    model: Model, listed: Collection[str], subjects: Collection[Fingerprinted], varies: Callable[[str], bool]
+    model: Model, listed: Collection[str], subjects: Collection[Fingerprinted], searched: Callable[[], Iterable[Model]]
 ) -> set[str]:
     """Return the `listed` variables that record rather than decide, given the `subjects` of the recorded claims.
 
-    A variable `varies` if runs give it every value of its flags and enums.
-    Raises LoadError if the model does not compile.
+    `searched` returns the instances that the suite searches. Raises LoadError if the model does not compile.
     """
     claimed = {name for subject in subjects for name in subject.variables}
     kinds = {name: kind for name, kind in model._meta.variables.items() if name in listed}
     # Other history variables serve only the lemmas of a proof.
     candidates = {name for name in kinds if name in claimed or not model._declared[name]._is_history}
     flags = {name for name in _sole_inputs(model, listed, subjects) & candidates if _may_hold_flag(kinds[name])}
-    # A flag has a value that no run gives it.
-    flags = {name for name in flags if not varies(name)}
+    for instance in searched() if flags else ():
+        flags -= _with_all_values(instance, flags)
     if flags == candidates:
         return flags
     system = compile_actions(model)
@@ -50,6 +65,23 @@ def _sole_inputs(model: Model, listed: Collection[str], subjects: Collection[Fin
 def _may_hold_flag(kind: Type) -> bool:
     """A guard may read a flag such as `crashed`, or a status with the value `CORRUPT`, and yet it records a failure."""
     return not isinstance(kind, NetworkType) and any(isinstance(part, BoolType | EnumType) for part in kind.walk())
+
+
+def _with_all_values(model: Model, names: Collection[str]) -> set[str]:
+    """Return the variables to which walks give each value of each Boolean and enum. A flag has one that no run has."""
+    complete = set()
+    for name in model._meta.variables.keys() & names:
+        collections = (part for part in model._meta.variables[name].walk() if isinstance(part, _WITHOUT_FIXED_FIELDS))
+        if any(map(_may_hold_flag, collections)):
+            continue
+        seen: dict[object, set[Any]] = defaultdict(set)
+        for value in walked_values(model, name):
+            for path, _, leaf in paired_fields((), value, value):
+                seen[path] |= {leaf} if isinstance(leaf, bool | Enum) else set()
+        leaves = [(len(values), type(leaf)) for values in seen.values() for leaf in values]
+        if leaves and all(count == (len(kind) if issubclass(kind, Enum) else 2) for count, kind in leaves):
+            complete.add(name)
+    return complete
 
 
 class _DataFlow:

@@ -22,7 +22,6 @@ from quorate.analyses.suite.checks import SearchCheck, SuiteCheck
 from quorate.analyses.suite.claim import SCENARIO_EVIDENCE, EvidenceKind, SuiteClaim
 from quorate.analyses.suite.claims.code_comparison import interpreted_digests
 from quorate.analyses.suite.claims.comparison import claims_record
-from quorate.analyses.suite.claims.detectors import DetectorFinder
 from quorate.analyses.suite.claims.edit_findings import NO_FINDINGS, ActionEdit, EditFindings, PropertyEdit
 from quorate.analyses.suite.claims.setting import describe_setting, narrower_setting
 from quorate.analyses.suite.claims.shipped_changes import as_recorded
@@ -343,8 +342,8 @@ class _ClassExaminer:
         from quorate.analyses.suite.edits.detector_variables import true_detectors
 
         subjects = {claim.subject for item in self.checks for claim in item.record.claims or ()}
-        walks = cache(lambda: DetectorFinder([item.outcome.check for item in self.checks], self._load_old))
-        return true_detectors(old, listed, subjects, lambda name: walks().varies(old, name))
+        searches = [item.outcome.check for item in reversed(self.ordered) if item.is_complete_search]
+        return true_detectors(old, listed, subjects, lambda: map(self._load_old, searches[:MAX_WALKED_CHECKS]))
 
     def _with_actions(self, findings: EditFindings, changed: ChangedActions, *, has_example: bool) -> EditFindings:
         is_reduced = any(item.is_reduced for item in self.checks)

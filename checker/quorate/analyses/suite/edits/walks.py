@@ -12,8 +12,12 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from functools import lru_cache
 from itertools import chain, pairwise, zip_longest
+from typing import Any
 
 from quorate.analyses.simulate.walks import WALKS_PER_BLOCK, WalkBlock, Walker
+from quorate.codegen.packing.buffers import join_words
+from quorate.codegen.packing.codec import decode_at
+from quorate.codegen.packing.layout import occupied_bits
 from quorate.compiler.build import ModelBuild
 from quorate.data.trace import Trace
 from quorate.execution.divergence.lockstep import LockstepReplay, initial_states
@@ -78,6 +82,20 @@ class WalkComparison:
                 if run := replay.own_prefix(walks.state(walk, 0), steps):
                     return replay.shrunk(run)
         return None
+
+
+def walked_values(model: Model, variable: str) -> list[Any]:
+    """Return the distinct values of a variable in some seeded walks."""
+    kernel = search_kernel(ModelBuild(model), ())
+    kind, offset = dict(kernel.system.variables)[variable], kernel.layout.offsets[variable]
+    mask = (1 << occupied_bits(kind)) - 1
+    packed: set[int] = set()
+    if starts := list(map(kernel.codec.encode, initial_states(model))):
+        Walker(kernel, SEED, WALK_DEPTH).visit_block(
+            WalkBlock(0, WALKS_PER_BLOCK, starts),
+            lambda states: packed.update(join_words(state) >> offset & mask for state in states),
+        )
+    return [decode_at(kind, bits, 0) for bits in packed]
 
 
 def _trace(replay: LockstepReplay, run: Execution | None, rejected_by: str) -> Trace | None:
