@@ -46,6 +46,12 @@ def is_renamed_source(old: bytes, new: bytes, names: Mapping[str, str]) -> bool:
 
     The old module then has none of the new names, so none of them can capture a local.
     """
+    for function in (node for node in ast.walk(ast.parse(new)) if isinstance(node, ast.FunctionDef | ast.Lambda)):
+        used = {node.id for node in ast.walk(function) if isinstance(node, ast.Name)}
+        used |= {node.arg for node in ast.walk(function) if isinstance(node, ast.arg)}
+        # A local that is renamed at only some of its uses has become two.
+        if any(used.issuperset(pair) for pair in names.items()):
+            return False
     former = {after: before for before, after in names.items()}
     return _code_of(old) == with_new_names(_code_of(new), former)
 

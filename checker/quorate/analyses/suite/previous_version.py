@@ -86,12 +86,17 @@ class PreviousVersions:
     def has_only_renamed(self, check: SuiteCheck, names: Mapping[str, str]) -> bool:
         """Return True if the edits of all files only give some declarations new `names`."""
         revision = self.revision(check.origin.suite)
-        for path in self._edited_files(revision):
-            former = revision.former_path(path)
-            source = self.current.sources.get(path)
-            if former is None or source is None or not is_renamed_source(revision.read(former), source, names):
+        # A new name may override a member of a base class, or capture a name in a file that was not edited.
+        if any(hasattr(type(self.of(check).load()), name) for name in names.values()):
+            return False
+        edited = set(self._edited_files(revision))
+        for path, source in self.current.sources.items():
+            former = revision.former_path(path) if path in edited else path
+            if former is None or not is_renamed_source(
+                revision.read(former) if path in edited else source, source, names
+            ):
                 return False
-        return True
+        return edited <= self.current.sources.keys()
 
     def _is_current(self, revision: GitRevision) -> bool:
         return not any(self._edited_files(revision))

@@ -200,9 +200,57 @@ def test_a_missing_old_version_stays_undecided(project):
 def test_a_variable_is_a_flag_only_if_it_has_a_value_that_no_run_gives_it(project, members, code):
     model = MODEL.replace("    PRIMARY = 1\n", "    PRIMARY = 1\n" + members)
     model = model.replace("def on_ack(self, m):\n", "def on_ack(self, m):\n" + DORMANT)
-    model = model.replace("== self.view[s])", "== self.view[s] and self.role[s] == Role.BACKUP)")
+    model = model.replace("require(self.acked[s] == self.view[s])", "require(self.role[s] == Role.BACKUP)")
+    model = model.replace(REPLY, "        require(self.role[m.src] == Role.PRIMARY)\n" + REPLY)
     model = model.replace("self.acked[s] <= self.view[s]", "self.role[s] == Role.BACKUP or self.view[s] > 0")
     project(model=model)
-    edit_model("self.role[s] == Role.BACKUP)", "self.role[s] != Role.PRIMARY and self.acked[s] <= self.view[s])")
-    edit_model("self.role[s] = Role.PRIMARY", "self.role[s] = Role.PRIMARY if self.view[s] else Role.BACKUP")
+    edit_model(
+        "self.role[s] = Role.PRIMARY", "self.role[s] = Role.PRIMARY if self.acked[s] < self.view[s] else Role.BACKUP"
+    )
     assert run().exit_code == code
+
+
+def test_an_equal_edit_does_not_excuse_a_new_constraint(project):
+    project()
+    constraint = "    @constraint\n    def few(self):\n        return sum(self.view.values()) < 5\n\n    @invariant"
+    edit_model(*REFACTORING, "    @invariant", constraint)
+    assert [loss.kind for loss in run().lost_claims] == ["assumption"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (
+            "if m.view > self.view[m.dst]: self.role[m.dst] = Role.PRIMARY",
+            ("]: self.role[m.dst]", "]: self.role[m.src]"),
+        ),
+        (DORMANT.strip(), ("m.view > self.view[m.dst]", "m.view > self.view[m.dst] + 1")),
+    ],
+    ids=["on the line of its condition", "under an edited condition"],
+)
+def test_a_statement_has_not_run_because_its_condition_has(project, old, new):
+    project(model=MODEL.replace("def on_ack(self, m):\n", f"def on_ack(self, m):\n        {old}\n"))
+    edit_model(*new)
+    assert any("no search runs" in line for change in run().changes for line in change.lines)
+
+
+def test_a_helper_of_one_expression_runs(project):
+    project()
+    helper = "    def is_acked(self, s):\n        return self.acked[s] >= self.view[s]\n\n    @action"
+    edit_model("self.acked[s] == self.view[s]", "self.is_acked(s)", "    @action", helper)
+    assert run().reachably_equal == ("lead",)
+
+
+def test_any_search_of_the_suite_may_run_an_edited_line(project):
+    subclass = "\n\nclass Longer(Views):\n    pass\n"
+    late = "        if m.view > 2:\n            self.acked[m.dst] = max(self.acked[m.dst], m.view)\n"
+    project(model=MODEL.replace("def on_ack(self, m):\n", "def on_ack(self, m):\n" + late))
+    Path("m.py").write_text(Path("m.py").read_text() + subclass)
+    checks = [("Views", 2), ("Longer", 3)]
+    Path("quorate.toml").write_text(
+        "".join(f'[[check]]\nmodel = "m.py:{n}"\nparameters = {{ last = {v} }}\n' for n, v in checks)
+    )
+    run_suite(update=True, workers=1)
+    commit_project()
+    edit_model("max(self.acked[m.dst], m.view)", "max(self.acked[m.dst], min(m.view, self.view[m.dst]))", *REFACTORING)
+    assert run().exit_code == Exit.HOLDS

@@ -176,3 +176,29 @@ def test_a_new_monitor_keeps_the_proof_for_any_size_and_every_claim():
     [proof] = [outcome for outcome in result.outcomes if outcome.proof]
     assert not any("client" in claim.subject.name for claim in proof.claims)
     assert {name for claim in proof.claims for name in claim.scope.integers.names} == {"top", "Client"}
+
+
+def restart_with(model):
+    Path("m.py").write_text(model)
+    Path("traces/fixed.trace.json").unlink()
+    Path("quorate.toml").write_text('[[check]]\nmodel = "m.py:Counter"\n')
+    run_suite(update=True, workers=1)
+    commit_project()
+
+
+def test_a_local_that_is_renamed_at_only_some_uses_is_no_renaming():
+    counting = (
+        "peak = 0\n        for c in self.Client:\n            peak = peak + self.count[c]\n        return peak <= 4"
+    )
+    restart_with(MODEL + f"\n    @invariant\n    def total(self):\n        {counting}\n")
+    edit_model("self.peak", "self.crest", "peak = Map", "crest = Map", "peak = peak +", "crest = peak +")
+    assert run_suite(workers=1).exit_code != Exit.HOLDS
+
+
+def test_a_new_name_that_overrides_a_member_of_a_base_class_is_no_renaming():
+    base = "from quorate import *\n\n\nclass Base(Model):\n    limit = 1\n    x = Int(0, 3, init=0)\n\n"
+    Path("base.py").write_text(base + "    @invariant\n    def small(self):\n        return self.x <= self.limit\n")
+    step = "    @action\n    def step(self):\n        self.x = min(1, self.cap)\n"
+    restart_with(f"from base import *\n\n\nclass Counter(Base):\n    cap = Param(3)\n\n{step}")
+    rename({"cap": "limit"})
+    assert run_suite(workers=1).exit_code != Exit.HOLDS

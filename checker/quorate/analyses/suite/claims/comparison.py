@@ -46,7 +46,7 @@ def compare_with_record(outcome: CheckOutcome, record: CheckRecord, edits: EditF
     is_complete = (
         record.counts is not None and counts is not None and not counts.is_reduced and not counts.stopped_early
     )
-    has_same_states = (is_complete or edits.has_same_steps) and not compared.differences
+    has_same_states = is_complete and not compared.differences
     current = claims_record(outcome, record)
     lost = find_lost_claims(outcome.check.label, record, current, edits, has_same_states=has_same_states)
     # A departure is reported as such, and no update can accept it.

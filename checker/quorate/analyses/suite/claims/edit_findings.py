@@ -74,8 +74,8 @@ class EditFindings:
     """The changed actions that z3 has not compared."""
     reachably_equal: tuple[str, ...] = ()
     """The actions that z3 has not found equivalent, but that take the same steps in the states of the searches."""
-    has_same_steps: bool = False
-    """True if the check is one of these searches."""
+    edited_lines: Mapping[tuple[str, int], bool] = field(default_factory=dict)
+    """The description and the column of each edited statement of those actions, and whether a search has run it."""
     remarks: tuple[str, ...] = ()
     """The reasons why the searches do not show that the `differing_actions` are harmless."""
     gained: Trace | None = None

@@ -91,7 +91,7 @@ class ChangedActions:
         candidates = dict(zip(self.gone, self.added, strict=True)) if len(self.gone) == len(self.added) else {}
         names = {name: name for name in before if name in after and name not in code.unchanged} | candidates
         self.edited = {old: self.sources.edited_functions(before[old], after[new]) for old, new in names.items()}
-        self.suspects: list[Mapping[str, object]] = []
+        self._suspects: list[Mapping[str, object]] = []
         """The parameter values at which some action is not known to be equivalent."""
         functions = [item for edited in self.edited.values() for item in edited]
         numbers = [number for item in functions for number in item.numbers]
@@ -111,6 +111,9 @@ class ChangedActions:
     def doubtful(self) -> tuple[str, ...]:
         """The actions that only their steps in the reachable states can show to be harmless."""
         return tuple(name for name in (*self.differing, *self.undecided) if self.kept.get(name) == name)
+
+    def may_differ_at(self, values: Mapping[str, object]) -> bool:
+        return bool(self.unmatched or (self.doubtful and values in self._suspects))
 
     def may_narrow_proof(self, action: str) -> bool:
         """Return True if an edit adds a threshold, beyond which a proof for any size may hold only vacuously."""
@@ -190,7 +193,7 @@ class ChangedActions:
             others=tuple(item.as_finding(self.detectors) for item in edited if self.checks.isdisjoint(item.versions)),
             # Without an edited function, the difference is in the declaration of the action.
             keeps_claims=keeps_claims and (bool(edited) or comparison.relation is StepRelation.EQUIVALENT),
-            keeps_bounds=comparison.keeps_bounds,
+            keeps_bounds=comparison.keeps_bounds or action in self._equal,
             may_depend_on_size=has_threshold and self._runs_any(action, self.checks | self.bounds),
             is_reordering=comparison.relation is StepRelation.EQUIVALENT and self._only_swap_statements(edited),
             evades_check=comparison.relation is StepRelation.EVADES_CHECK,
@@ -237,7 +240,7 @@ class ChangedActions:
                 for name, comparison in self._compare_at(instance, pending):
                     results[name] = comparison.combined(results.get(name, EQUIVALENT))
                     if comparison.relation is not StepRelation.EQUIVALENT:
-                        self.suspects.append(instance.values)
+                        self._suspects.append(instance.values)
         return {name: results.get(name, EQUIVALENT) for name in names}
 
     def _compare_at(self, instance: CheckedInstance, names: Mapping[str, str]) -> Iterator[tuple[str, StepComparison]]:

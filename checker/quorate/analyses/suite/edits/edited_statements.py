@@ -9,69 +9,69 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from quorate.analyses.suite.definitions.meaning import CodeSlice
 from quorate.analyses.suite.edits.function_edits import EditedFunction, SourcePair
-from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction, names_in
-from quorate.language.source.locations import is_generated_path
+from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction
+from quorate.language.source.locations import is_generated_path, node_span
+
+type Place = tuple[str, int, int]
+"""The path, the line and the column at which a statement starts."""
 
 
 class EditedStatement(NamedTuple):
-    """The first line of a statement of the old or the new version."""
-
-    path: str
-    line: int
+    place: Place
     is_old: bool
 
     def __str__(self) -> str:
-        text = linecache.getline(self.path, self.line).strip()
-        return f"{'the removed' if self.is_old else 'the edited'} line `{text}` ({Path(self.path).name}:{self.line})"
-
-
-class _Statement(NamedTuple):
-    """A statement's place, and a `key` that an edit of it, of its indentation or of a constant in it changes."""
-
-    path: str
-    line: int
-    key: object
+        path, line, _ = self.place
+        text = linecache.getline(path, line).strip()
+        return f"the {'removed' if self.is_old else 'edited'} line `{text}` ({Path(path).name}:{line})"
 
 
 def edited_statements(sources: SourcePair, edited: Iterable[EditedFunction]) -> Iterator[EditedStatement]:
-    """Yield the new statements, and then the old ones."""
+    """Yield the statements with another text, with other constants, or under other conditions."""
     for function in edited:
-        old = _statements(sources.old, function.old)
-        new = _statements(sources.new, function.new)
-        matcher = difflib.SequenceMatcher(None, [item.key for item in old], [item.key for item in new], autojunk=False)
-        changes = [ranges for kind, *ranges in matcher.get_opcodes() if kind != "equal"]
-        # If no statement explains the edit, as when a default value has changed, it may affect any of them.
-        for old_start, old_end, new_start, new_end in changes or [[0, 0, 0, len(new)]]:
-            yield from (EditedStatement(path, line, is_old=False) for path, line, _ in new[new_start:new_end])
-            yield from (EditedStatement(path, line, is_old=True) for path, line, _ in old[old_start:old_end])
+        old = dict(_statements(sources.old, function.old))
+        new = dict(_statements(sources.new, function.new))
+        matcher = difflib.SequenceMatcher(None, list(old.values()), list(new.values()), autojunk=False)
+        for kind, old_start, old_end, new_start, new_end in matcher.get_opcodes():
+            if kind != "equal":
+                yield from (EditedStatement(place, is_old=False) for place in list(new)[new_start:new_end])
+                yield from (EditedStatement(place, is_old=True) for place in list(old)[old_start:old_end])
 
 
-def _statements(source: FunctionSource, functions: Sequence[ModelFunction]) -> list[_Statement]:
-    statements = []
+def _statements(source: FunctionSource, functions: Sequence[ModelFunction]) -> Iterator[tuple[Place, object]]:
+    """Yield the place of each statement, and a key that changes with its meaning apart from that of its callees."""
     for function in functions:
         path = function.code.__code__.co_filename
         # The code around a generated function, or a lambda, has the edited line.
         if is_generated_path(path) or function.code.__name__ == "<lambda>":
             continue
-        for node, nesting in _nested(function.tree, ()):
-            head = [child for child in ast.iter_child_nodes(node) if not isinstance(child, _BLOCK_PARTS)]
-            constants = source.definitions(names_in(head), functions)
-            key = nesting, type(node), tuple(map(ast.dump, head)), tuple(constants)
-            statements.append(_Statement(path, node.lineno, key))
-    return statements
+        defaults = source.fingerprint("", (function.code.__defaults__, function.code.__kwdefaults__)).digest
+        for node, context in _nested(function.tree, (defaults,)):
+            head = _head(node)
+            constants, _ = source.own_fingerprint(CodeSlice(function.code, (head,)))
+            span = node_span(node, path)
+            yield (path, span.line, span.column), (context, ast.dump(head), constants.digest)
 
 
-_BLOCK_PARTS = (ast.stmt, ast.match_case)
+def _head(node: ast.stmt) -> ast.stmt:
+    """Return a statement without its blocks."""
+    match node:
+        case ast.If(test=value) | ast.While(test=value) | ast.For(iter=value) | ast.Match(subject=value):
+            return ast.copy_location(ast.Expr(value), node)
+    return node
 
 
-def _nested(node: ast.AST, nesting: tuple[str, ...]) -> Iterator[tuple[ast.stmt, tuple[str, ...]]]:
-    """Yield the statements in a node that have an effect, each with the blocks around it."""
+def _nested(node: ast.AST, context: tuple[str, ...]) -> Iterator[tuple[ast.stmt, tuple[str, ...]]]:
+    """Yield the statements in a node that have an effect, each with the conditions and blocks around it."""
     if isinstance(node, ast.match_case):
-        nesting = (*nesting, ast.dump(node.pattern), ast.dump(node.guard or ast.Pass()))
+        context = (*context, ast.dump(node.pattern), ast.dump(node.guard or ast.Pass()))
+    elif isinstance(node, ast.stmt) and _head(node) is not node:
+        context = (*context, ast.dump(_head(node)))
     for block in ("body", "orelse", "cases"):
         for child in getattr(node, block, ()):
             is_text = isinstance(child, ast.Expr) and isinstance(child.value, ast.Constant)
             if isinstance(child, ast.stmt) and not is_text and not isinstance(child, ast.Pass):
-                yield child, (*nesting, block)
-            yield from _nested(child, (*nesting, block))
+                yield child, (*context, block)
+            yield from _nested(child, (*context, block))

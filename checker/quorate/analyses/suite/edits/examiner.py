@@ -28,14 +28,14 @@ from quorate.analyses.suite.claims.shipped_changes import as_recorded
 from quorate.analyses.suite.definitions.catalog import bound_fingerprints, property_fingerprints
 from quorate.analyses.suite.definitions.module_text import INTERPRETED, module_digest
 from quorate.analyses.suite.definitions.versions import step_source
-from quorate.analyses.suite.edits.recorded_check import RecordedCheck
+from quorate.analyses.suite.edits.recorded_check import Examples, RecordedCheck
 from quorate.analyses.suite.model_facts import describe_model
 from quorate.analyses.suite.new_names import pair_names
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.previous_version import PreviousVersions
 from quorate.data.errors import LoadError, ParameterError, QuorateError, UsageError
+from quorate.data.nouns import pluralize
 from quorate.data.proof_scope import ParameterRange
-from quorate.data.trace import Trace
 from quorate.host.bug_log import SuppressQuorateError, log_if_bug
 from quorate.host.cache import NO_RESULTS, ResultStore
 from quorate.host.deadline import Deadline, DeadlineExceeded
@@ -50,8 +50,11 @@ if TYPE_CHECKING:
     from quorate.analyses.suite.edits.changed_actions import ChangedActions
     from quorate.analyses.suite.edits.shared_state import InstancePair
 
-EXAMINATION_SECONDS = 120.0
-"""The CPU time for all z3 comparisons of a run. After it, the edits remain uncompared."""
+EXAMINATION_SECONDS = 240.0
+"""The CPU time for all comparisons of a run. After it, the edits remain uncompared."""
+SEARCH_SHARE = 0.5
+"""The part of the remaining time for which the searches of one model may compare its versions."""
+MAX_NAMED_LINES = 3
 MAX_WALKED_CHECKS = 3
 SOME_SIZES = "z3 compared only some of the sizes that a proof covers"
 
@@ -87,7 +90,9 @@ class EditExaminer:
                     findings |= zip(group, examiner.examine_or_reuse(self.results), strict=True)
                 findings |= {number: EditFindings(obstacle=error) for number in group for error in errors}
                 self.notes += [] if has_other_code else errors
-        return [findings.get(number, NO_FINDINGS) for number in range(len(checks))]
+        # Any search may run an edited line, such as one with faults or of a subclass.
+        ran = {line for item in findings.values() for line, has_run in item.edited_lines.items() if has_run}
+        return [_unless_unrun(findings.get(number, NO_FINDINGS), ran) for number in range(len(checks))]
 
     def with_constants(self, outcome: CheckOutcome, record: CheckRecord | None) -> CheckRecord | None:
         """Take the `module_digest` from git for code that runs in CPython, if a record is older than that digest."""
@@ -108,6 +113,18 @@ class EditExaminer:
                 if previous.has_edits(check):
                     return True
         return False
+
+
+def _unless_unrun(findings: EditFindings, ran: Collection[tuple[str, int]]) -> EditFindings:
+    """Withdraw that some actions are equal in the reachable states, unless each of their edited lines has run."""
+    unrun = list(dict.fromkeys(line[0] for line in findings.edited_lines if line not in ran))
+    if not unrun:
+        return findings
+    if others := len(unrun[MAX_NAMED_LINES:]):
+        unrun[MAX_NAMED_LINES:] = [pluralize(others, "more edited line")]
+    differing = (*findings.differing_actions, *findings.reachably_equal)
+    remarks = tuple(f"no search runs {line}" for line in unrun)
+    return replace(findings, differing_actions=differing, reachably_equal=(), remarks=remarks)
 
 
 class _ClassExaminer:
@@ -189,17 +206,22 @@ class _ClassExaminer:
                 changed = self._compare_actions()
             except (LoadError, UsageError) as error:
                 failure = error.message
-        examples = self._walk([item for item in others if item.is_reduced], changed)
+        reduced = [item for item in others if item.is_reduced]
+        # Walks find a likely difference sooner than a search does, but take long to find none.
+        is_likely = any(item.has_other_steps for item in reduced)
+        examples: Examples = self._walk(reduced, changed) if is_likely else {}
         shared = EditFindings(obstacle=failure)
-        searched: Collection[RecordedCheck] = ()
-        if changed is not None:
-            if not examples and changed.doubtful:
-                from quorate.analyses.suite.edits.reachable_comparison import compare_in_searches
+        if changed is not None and changed.doubtful and not examples:
+            from quorate.analyses.suite.edits.reachable_comparison import compare_in_searches
 
-                evidence = compare_in_searches(others, changed, self.instances, self.deadline)
-                examples, searched = evidence.examples, evidence.searched
-                changed.settle(evidence.equal, evidence.unsettled)
-                shared = replace(shared, reachably_equal=evidence.equal, remarks=evidence.remarks)
+            evidence = compare_in_searches(others, changed, self.instances, self.deadline.share(SEARCH_SHARE))
+            changed.settle(evidence.equal, evidence.unsettled)
+            shared = replace(shared, reachably_equal=evidence.equal, edited_lines=evidence.lines)
+            shared = replace(shared, remarks=evidence.remarks)
+            examples = evidence.examples
+        if not is_likely and not examples:
+            examples = self._walk(reduced, changed)
+        if changed is not None:
             shared = self._with_actions(shared, changed, has_example=bool(examples))
         findings = {}
         for item in others:
@@ -210,15 +232,12 @@ class _ClassExaminer:
                 properties=dict(self._examine_property(item, claim) for claim in claims),
                 actions=_for_any_size(shared.actions) if item.free else shared.actions,
                 differing_actions=shared.differing_actions if item is others[0] else (),
-                has_same_steps=item in searched,
                 gained=gained,
                 lost=lost,
             )
         return [(renamed | findings)[item] for item in self.checks]
 
-    def _walk(
-        self, searches: Sequence[RecordedCheck], changed: ChangedActions | None
-    ) -> Mapping[RecordedCheck, tuple[Trace | None, Trace | None]]:
+    def _walk(self, searches: Sequence[RecordedCheck], changed: ChangedActions | None) -> Examples:
         """Return the first of some reduced searches in which walks find a run that only one version allows."""
         if not searches:
             return {}
@@ -230,7 +249,7 @@ class _ClassExaminer:
             check, facts = item.outcome.check, item.outcome.model
             assert facts is not None
             assert isinstance(check, SearchCheck)
-            is_suspect = changed is not None and (changed.unmatched or facts.values in changed.suspects)
+            is_suspect = changed is not None and changed.may_differ_at(facts.values)
             actions: Collection[str] | None = ()
             if walks_left and item.has_other_declarations:
                 actions = None

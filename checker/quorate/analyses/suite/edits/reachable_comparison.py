@@ -13,7 +13,7 @@ from quorate.analyses.cover.space import CoverRun
 from quorate.analyses.simulate.walks import WALKS_PER_BLOCK, WalkBlock, Walker
 from quorate.analyses.suite.edits.changed_actions import ChangedActions, describe_obstacle
 from quorate.analyses.suite.edits.edited_statements import EditedStatement, edited_statements
-from quorate.analyses.suite.edits.recorded_check import RecordedCheck
+from quorate.analyses.suite.edits.recorded_check import Examples, RecordedCheck
 from quorate.analyses.suite.edits.shared_state import InstancePair
 from quorate.analyses.suite.edits.step_product import with_old_steps
 from quorate.analyses.suite.edits.walks import SEED, WALK_DEPTH, WalkComparison
@@ -24,7 +24,6 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_actions
 from quorate.compiler.fallback import Fallback
 from quorate.data.errors import LoadError, ParameterError, UsageError
-from quorate.data.nouns import pluralize
 from quorate.data.results import Covered
 from quorate.data.trace import Trace
 from quorate.execution.divergence.lockstep import initial_states
@@ -41,8 +40,8 @@ from quorate.search.results import Violation
 from quorate.search.verdicts import condition_coverage
 from quorate.smt.values import CannotEncode
 
-WALK_BLOCKS = 8
-MAX_NAMED_LINES = 3
+WALK_BLOCKS = 4
+"""The blocks of walks at sizes that no search has. Before a search, one block finds the common differences."""
 ONLY_SOME_SIZES = (
     "no search shows a difference, but a new constant or parameter may matter at a size that a proof covers"
 )
@@ -66,7 +65,7 @@ class _ProductBuild(ModelBuild):
         super().__init__(pair.new)
         self.pair = pair
         self._versions = [
-            compile_actions(model, actions, {(line.path, line.line) for line in lines if line.is_old is is_old})
+            compile_actions(model, actions, {line.place for line in lines if line.is_old is is_old})
             for model, is_old in ((pair.old, True), (pair.new, False))
         ]
         self.difference_site = ir.NO_SITE
@@ -85,14 +84,14 @@ class _ProductBuild(ModelBuild):
 
 @dataclass(frozen=True)
 class SearchEvidence:
-    """The actions that are `equal` in all states of the `searched` checks, or else some `examples` of a difference.
+    """The actions that are `equal` in all states of the searches, or else some `examples` of a difference.
 
-    The `unsettled` actions have no example, but the `remarks` say why they may differ.
+    The `unsettled` actions have no example, but the `remarks` say why they differ. `lines` are `edited_lines`.
     """
 
     equal: tuple[str, ...] = ()
-    searched: Collection[RecordedCheck] = ()
-    examples: Mapping[RecordedCheck, tuple[Trace | None, Trace | None]] = field(default_factory=dict)
+    lines: Mapping[tuple[str, int], bool] = field(default_factory=dict)
+    examples: Examples = field(default_factory=dict)
     unsettled: tuple[str, ...] = ()
     remarks: tuple[str, ...] = ()
 
@@ -131,16 +130,9 @@ def compare_in_searches(
             return SearchEvidence(examples={item: (difference.gained, difference.lost)})
         remark = f"in a reachable state, {difference.action} sends other messages or takes other arguments"
         return SearchEvidence(unsettled=(difference.action,), remarks=(remark,))
-    if comparison.unrun:
-        return SearchEvidence(unsettled=actions, remarks=tuple(_describe_unrun(comparison.unrun)))
     equal = tuple(action for action in actions if not changed.may_narrow_proof(action))
-    return SearchEvidence(equal, searches, remarks=() if equal == actions else (ONLY_SOME_SIZES,))
-
-
-def _describe_unrun(lines: Sequence[EditedStatement]) -> Iterator[str]:
-    yield from (f"no search runs {line}" for line in lines[:MAX_NAMED_LINES])
-    if others := len(lines[MAX_NAMED_LINES:]):
-        yield f"no search runs {pluralize(others, 'more edited line')}"
+    has_run = {(str(line), line.place[2]): line not in comparison.unrun for line in lines}
+    return SearchEvidence(equal, has_run, remarks=() if equal == actions else (ONLY_SOME_SIZES,))
 
 
 @dataclass
@@ -157,7 +149,7 @@ class _ProductSearch:
     def search(self, pair: InstancePair, item: RecordedCheck) -> StepDifference | None:
         """Repeat a search with the engine that has finished it."""
         build, selected = self._compile(pair, item, self.unrun)
-        if difference := self._walk(build, selected):
+        if difference := self._walk(build, selected, min(1, WALK_BLOCKS)):
             return difference
         options = SearchOptions(Limits(max_memory=default_memory_limit()), self.deadline, threads=1, symmetry=True)
         if not item.is_reduced:
@@ -172,7 +164,7 @@ class _ProductSearch:
 
     def walk(self, pair: InstancePair, item: RecordedCheck) -> StepDifference | None:
         """Compare the versions in random walks, at sizes that no search of the suite has."""
-        return self._walk(*self._compile(pair, item, ()))
+        return self._walk(*self._compile(pair, item, ()), WALK_BLOCKS)
 
     def _compile(
         self, pair: InstancePair, item: RecordedCheck, lines: Collection[EditedStatement]
@@ -190,11 +182,11 @@ class _ProductSearch:
         new = ModelBuild(new).for_safety(invariants(new)).model
         return _ProductBuild(InstancePair(old, new, pair.renamed), self.actions, lines), invariants(new)
 
-    def _walk(self, build: _ProductBuild, selected: tuple[Property, ...]) -> StepDifference | None:
+    def _walk(self, build: _ProductBuild, selected: tuple[Property, ...], blocks: int) -> StepDifference | None:
         kernel = search_kernel(build, selected)
         starts = list(map(kernel.codec.encode, initial_states(build.model)))
         walker = Walker(kernel, SEED, WALK_DEPTH)
-        for number in range(WALK_BLOCKS if starts else 0):
+        for number in range(blocks if starts else 0):
             block = WalkBlock(number * WALKS_PER_BLOCK, WALKS_PER_BLOCK, starts)
             results = walker.run_block(block, self.deadline)
             self.deadline.check()
@@ -229,8 +221,9 @@ class _ProductSearch:
 
     def _note_lines(self, kernel: Kernel, conditions: Iterable[Covered]) -> None:
         markers = {site.span for site in kernel.system.sites if site.kind == ir.LINE}
-        ran = {(item.span.path, item.span.line) for item in conditions if item.was_true and item.span in markers}
-        self.unrun = [line for line in self.unrun if (line.path, line.line) not in ran]
+        spans = (item.span for item in conditions if item.was_true and item.span in markers)
+        ran = {(span.path, span.line, span.column) for span in spans}
+        self.unrun = [line for line in self.unrun if line.place not in ran]
 
 
 def _conditions(kernel: Kernel, words: Sequence[int]) -> Iterable[Covered]:

@@ -15,6 +15,7 @@ from quorate.analyses.suite.claims.comparison import claims_record, compare_coun
 from quorate.analyses.suite.new_names import with_new_names
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.proof_scope import ParameterRange
+from quorate.data.trace import Trace
 
 
 @dataclass(frozen=True, eq=False)
@@ -119,6 +120,10 @@ class RecordedCheck:
         current = {claim.subject.name: claim.subject for claim in self.claims if not claim.subject.steps}
         kept = [claim for claim in self.record.claims or () if claim.subject.name in current]
         return [claim for claim in kept if not self.code.means_the_same(claim.subject, current[claim.subject.name])]
+
+
+type Examples = Mapping[RecordedCheck, tuple[Trace | None, Trace | None]]
+"""For some checks, a run that only the new version allows, and one that only the old version allows."""
 
 
 def _outline(claim: SuiteClaim, names: Mapping[str, str]) -> object:
