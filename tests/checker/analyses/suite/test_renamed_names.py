@@ -67,11 +67,8 @@ model = "m.py"
 allow = "bump, save"
 """
 PROPERTY = "    @invariant\n    def lags"
-BUG = (
-    "        self.count[c] += 1\n",
-    "        self.count[c] += 1\n        if self.count[c] == 3:\n"
-    "            self.count[c] = 0\n            self.saved[c] = 1\n",
-)
+STEP = "        self.count[c] += 1\n"
+BUG = STEP, STEP + "        if self.count[c] == 3:\n            self.count[c] = 0\n            self.saved[c] = 1\n"
 RENAMINGS = {"top": "limit", "saved": "stored", "bump": "advance", "lags": "trails"}
 
 
@@ -187,9 +184,7 @@ def restart_with(model):
 
 
 def test_a_local_that_is_renamed_at_only_some_uses_is_no_renaming():
-    counting = (
-        "peak = 0\n        for c in self.Client:\n            peak = peak + self.count[c]\n        return peak <= 4"
-    )
+    counting = "peak = 0\n        for c in self.Client:\n            peak = peak + self.saved[c]\n        return peak <= sum(self.count.values())"
     restart_with(MODEL + f"\n    @invariant\n    def total(self):\n        {counting}\n")
     edit_model("self.peak", "self.crest", "peak = Map", "crest = Map", "peak = peak +", "crest = peak +")
     assert run_suite(workers=1).exit_code != Exit.HOLDS

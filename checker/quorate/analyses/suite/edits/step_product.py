@@ -38,8 +38,8 @@ def with_old_steps(system: ir.System, pair: InstancePair, old: ir.System, new: i
     if missing := used - counterparts.keys():
         raise OtherTypesError(f"{old.variables[min(missing)][0]} was removed")
     versions = (
-        _Version(old, counterparts, len(system.sites)),
-        _Version(new, {index: index for index in range(len(new.variables))}, len(system.sites) + len(old.sites)),
+        _EditedVersion(old, counterparts, len(system.sites)),
+        _EditedVersion(new, {index: index for index in range(len(new.variables))}, len(system.sites) + len(old.sites)),
     )
     sites = (*system.sites, *old.sites, *new.sites)
     span = sites[-1].span
@@ -64,7 +64,7 @@ def with_old_steps(system: ir.System, pair: InstancePair, old: ir.System, new: i
 
 
 @dataclass(frozen=True)
-class _Version:
+class _EditedVersion:
     """The edited actions of one version, with the numbers that its `variables` and its sites have in the product."""
 
     system: ir.System
@@ -95,7 +95,7 @@ class _ProductAction:
         self.capacity_site = len(product.sites) - 2
         self.difference_site = len(product.sites) - 1
 
-    def build(self, parts: Sequence[tuple[_Version, ir.ActionIR]]) -> ir.ActionIR:
+    def build(self, parts: Sequence[tuple[_EditedVersion, ir.ActionIR]]) -> ir.ActionIR:
         bodies = tuple(self._adopt(version, part) for version, part in parts)
         self.sends = {node.target.variable: node for node in walk_ir(bodies) if self._is_send(node)}
         # A step can observe its own sends to these networks, so they are performed and undone like other writes.
@@ -135,7 +135,7 @@ class _ProductAction:
         statements.append(ir.Assign(local.slot, value))
         return local
 
-    def _adopt(self, version: _Version, part: ir.ActionIR) -> tuple[ir.Statement, ...]:
+    def _adopt(self, version: _EditedVersion, part: ir.ActionIR) -> tuple[ir.Statement, ...]:
         """Return the body of a version's action, with the product's numbers, and with locals and labels of its own."""
         offsets = {"slot": len(self.locals), "label": self.next_label}
         self.locals += part.locals
