@@ -184,7 +184,8 @@ def restart_with(model):
 
 
 def test_a_local_that_is_renamed_at_only_some_uses_is_no_renaming():
-    counting = "peak = 0\n        for c in self.Client:\n            peak = peak + self.saved[c]\n        return peak <= sum(self.count.values())"
+    loop = "for c in self.Client:\n            peak = peak + self.saved[c]"
+    counting = f"peak = 0\n        {loop}\n        return peak <= sum(self.count.values())"
     restart_with(MODEL + f"\n    @invariant\n    def total(self):\n        {counting}\n")
     edit_model("self.peak", "self.crest", "peak = Map", "crest = Map", "peak = peak +", "crest = peak +")
     assert run_suite(workers=1).exit_code != Exit.HOLDS
