@@ -55,8 +55,8 @@ LEFT_OUT = (
     *(f"quorate_reports/diagrams/{name}.py" for name in ("png", "sequence/mermaid", "sequence/text")),
     # It draws no state graphs, and writes no HTML reports.
     *("quorate/analyses/show/", "quorate_reports/diagrams/state_graph/", "quorate_reports/renderer.py"),
-    *(f"quorate_reports/html/{name}" for name in ("traces.py", "timeline.py", "static/report.js")),
-    *(f"quorate_reports/html/templates/{name}.html" for name in ("report", "single_trace", "suite")),
+    *(f"quorate_reports/html/{name}" for name in ("networks.py", "traces.py", "timeline.py", "static/report.js")),
+    *(f"quorate_reports/html/templates/{name}.html" for name in ("networks", "report", "single_trace", "suite")),
     "quorate/analyses/prove/parameterized/validation/parallel.py",
     # Only suites use these.
     *("quorate/execution/divergence/lockstep.py", "quorate/language/derived/waivers.py"),

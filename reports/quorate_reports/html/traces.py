@@ -11,10 +11,12 @@ from markupsafe import Markup
 from quorate.data.trace import Fault, Trace
 from quorate.execution.trace_files.stored_paths import stored_span
 from quorate.execution.trace_files.trace_file import trace_file_stem, trace_to_data
+from quorate.host.interrupt import abort_if_overdue
 from quorate.language.model import Model
-from quorate_reports.diagrams.sequence.diagram import build_diagram
+from quorate_reports.diagrams.sequence.diagram import build_diagram, default_diagram
 from quorate_reports.html.interactive_walk import ModelExplorer, NextStepMenu
 from quorate_reports.html.jinja_env import embedded_json, render_page
+from quorate_reports.html.networks import describe_recorded_loss
 from quorate_reports.html.provenance import describe_provenance
 from quorate_reports.html.state_table import StateTable, build_state_tables
 from quorate_reports.html.timeline import TimelineEntry, build_timeline
@@ -72,22 +74,24 @@ def build_trace_views(traces: Sequence[Trace], model: Model | None = None) -> tu
     counts: dict[str, int] = {}
     views = []
     for trace in traces:
+        abort_if_overdue()
         stem = trace_file_stem(trace)
         counts[stem] = counts.get(stem, 0) + 1
         name = stem if counts[stem] == 1 else f"{stem}-{counts[stem]}"
-        views.append(_build_trace_view(trace, name, explorer, StateView.default(trace)))
+        views.append(_build_trace_view(trace, name, explorer))
     return tuple(views)
 
 
 def trace_to_html(trace: Trace, shown: StateView | None = None) -> str:
     """Render a trace as a self-contained HTML page. `shown` selects the variables of its diagram and its changes."""
-    view = _build_trace_view(trace, trace_file_stem(trace), None, shown or StateView.default(trace))
+    view = _build_trace_view(trace, trace_file_stem(trace), None, shown)
     return render_page(
         "single_trace.html",
         script="report.js",
         title=f"{printable(trace.model)}: {view.title}",
         model=printable(trace.model),
         parameters=[(printable(name), format_value(value)) for name, value in trace.parameters.items()],
+        networks=describe_recorded_loss(trace),
         view=view,
         # A saved trace may be older than the current commit.
         provenance=describe_provenance(),
@@ -95,9 +99,11 @@ def trace_to_html(trace: Trace, shown: StateView | None = None) -> str:
     )
 
 
-def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None, view: StateView) -> TraceView:
+def _build_trace_view(
+    trace: Trace, name: str, explorer: ModelExplorer | None, view: StateView | None = None
+) -> TraceView:
     fault = trace.fault
-    diagram = build_diagram(trace, view)
+    diagram = default_diagram(trace) if view is None else build_diagram(trace, view)
     return TraceView(
         name=name,
         title=diagram.headline,
@@ -105,7 +111,7 @@ def _build_trace_view(trace: Trace, name: str, explorer: ModelExplorer | None, v
         is_good=trace.kind in WITNESS_KINDS,
         tone=CSS_CLASSES[trace_style(trace)],
         sign=VERDICT_MARKS[trace_style(trace)],
-        steps=_build_step_views(trace, explorer, view),
+        steps=_build_step_views(trace, explorer, view or StateView.default(trace)),
         loop=trace.loop,
         returns=trace.returns(),
         reasons=diagram.reasons,

@@ -16,12 +16,13 @@ from quorate.data.reasons.size_advice import describe_size_advice
 from quorate.data.reasons.symmetry import describe_full_graph_use
 from quorate.data.results import CheckResult, PropertyResult, action_labels
 from quorate.data.trace import Trace
-from quorate.data.verdict import Inconclusive, Violated, run_to_bound
+from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Proof, Violated, run_to_bound
 from quorate.execution.trace_files.stored_paths import stored_command
 from quorate.language.model import Model
 from quorate.language.source.locations import is_library_path
 from quorate_reports.commands.check.plots import depth_histogram, proportion_bar
 from quorate_reports.html.jinja_env import embedded_json, render_page
+from quorate_reports.html.networks import describe_networks
 from quorate_reports.html.provenance import describe_provenance
 from quorate_reports.html.traces import build_trace_views
 from quorate_reports.text.coverage import UNDECIDED_NOTE, describe_untaken_actions, suspicious_conditions
@@ -103,6 +104,8 @@ def check_to_html(
         (group, [_property_row(item, result, names) for item in group.properties]) for group in group_properties(listed)
     ]
     rows = [row for _, group_rows in groups for row in group_rows]
+    is_violated = isinstance(result.verdict, Violated)
+    has_deadlock_check = any(item.kind == "deadlock" for item in result.properties)
     return render_page(
         "report.html",
         script="report.js",
@@ -112,7 +115,10 @@ def check_to_html(
         headline=format_headline(result),
         sign={"good": "✓", "bad": "✗"}.get(CSS_CLASSES[verdict_style(result.verdict)], "?"),
         tone=CSS_CLASSES[verdict_style(result.verdict)],
-        is_violated=isinstance(result.verdict, Violated),
+        is_violated=is_violated,
+        networks=describe_networks(model),
+        # After a reduction, the notes already list deadlock.
+        omits_deadlock=not (is_violated or has_deadlock_check or result.not_checked),
         searched=format_statistics(result),
         limits=format_limits(result.scope.limits),
         notes=[
@@ -127,7 +133,7 @@ def check_to_html(
         undecided=undecided,
         # The table adds nothing if the only property is already shown with its trace.
         has_table=len(rows) > 1 or any(not row.trace or row.z3 or row.remarks for row in rows),
-        has_z3=any(item.proof for item in listed),
+        has_z3=any(row.z3 for row in rows),
         actions=_action_rows(result) if result.has_exact_counts else [],
         untaken=describe_untaken_actions(result),
         undecided_note=UNDECIDED_NOTE if result.undecided_coverage else "",
@@ -164,23 +170,28 @@ def _early_stop_reason(item: PropertyResult, result: CheckResult) -> str:
     if not isinstance(verdict, Inconclusive) or item.witness is not None or item.cannot_fail is not None:
         return ""
     is_early_stop = verdict == result.verdict or isinstance(verdict.why, StoppedAtViolation | StoppedAtFault)
-    # After a violation the check does not wait for z3, so "unknown" adds nothing.
-    has_proof = item.proof is not None and not (item.proof.status == "unknown" and isinstance(result.verdict, Violated))
-    return printable(verdict.reason) if is_early_stop and not has_proof else ""
+    return printable(verdict.reason) if is_early_stop and _reported_proof(item, result) is None else ""
+
+
+def _reported_proof(item: PropertyResult, result: CheckResult) -> Proof | None:
+    """Return z3's result, except "unknown" once the search has an answer, which it would only seem to weaken."""
+    is_answered = isinstance(item.verdict, Holds | HoldsWithinBounds) or isinstance(result.verdict, Violated)
+    return None if is_answered and item.proof is not None and item.proof.status == "unknown" else item.proof
 
 
 def _property_row(item: PropertyResult, result: CheckResult, view_names: dict[int, str]) -> PropertyRow:
     witness = item.witness if item.is_applicable else None
     trace = item.verdict.trace if isinstance(item.verdict, Violated) else witness
     verdict, style = detailed_verdict(item)
+    proof = _reported_proof(item, result)
     return PropertyRow(
         name=printable(item.name),
         kind=item.kind.replace("_", " "),
         doc=doc_summary(item),
         verdict=verdict,
         tone=CSS_CLASSES[style],
-        z3="" if item.proof is None else format_z3_result(item.proof),
-        z3_tone="" if item.proof is None else CSS_CLASSES[proof_style(item.proof)],
+        z3="" if proof is None else format_z3_result(proof),
+        z3_tone="" if proof is None else CSS_CLASSES[proof_style(proof)],
         remarks=_property_remarks(item, result),
         trace=None if trace is None else view_names.get(id(trace)),
     )
@@ -188,13 +199,10 @@ def _property_row(item: PropertyResult, result: CheckResult, view_names: dict[in
 
 def _property_remarks(item: PropertyResult, result: CheckResult) -> tuple[str, ...]:
     """Return the remarks under a property: the reason for a non-obvious verdict, and why z3 gave no answer."""
-    verdict, proof = item.verdict, item.proof
+    verdict, proof = item.verdict, _reported_proof(item, result)
     inconclusive = printable(verdict.reason) if isinstance(verdict, Inconclusive) and verdict != result.verdict else ""
-    # After a violation the check does not wait for z3, so "unknown" needs no explanation.
-    gave_up = proof is not None and proof.status == "unknown" and not isinstance(result.verdict, Violated)
-    unsolved = (
-        f"z3 was inconclusive: {printable(proof.reason)}" if proof is not None and gave_up and proof.reason else ""
-    )
+    reason = proof.reason if proof is not None and proof.status == "unknown" else None
+    unsolved = f"z3 was inconclusive: {printable(reason)}" if reason else ""
     used = proof.lemmas if proof is not None and proof.status == "inductive" else ()
     lemmas = f"proved with {', '.join(used)}" if used else ""
     delivery = DELIVERY_NOTE if item.assumes_delivery else ""

@@ -21,12 +21,13 @@ from quorate_reports.commands.suite.report import SuiteReport, count_checks, cou
 from quorate_reports.diagrams.sequence.diagram import default_diagram
 from quorate_reports.html.jinja_env import embedded_json, render_page
 from quorate_reports.html.provenance import describe_provenance
+from quorate_reports.html.timeline import TimelineEntry, build_timeline
 from quorate_reports.html.trace_drawing import TraceLead, build_lead, diagram_to_inline_svg
 from quorate_reports.html.traces import TraceView, build_trace_views
 from quorate_reports.text.console import BAD, GOOD, WARN
 from quorate_reports.text.steps import step_to_text
 from quorate_reports.text.values import printable
-from quorate_reports.text.wording import CSS_CLASSES, VERDICT_MARKS, first_paragraph, format_duration
+from quorate_reports.text.wording import CSS_CLASSES, VERDICT_MARKS, first_paragraph, format_duration, trace_style
 
 REPORT_FILENAME = "test-report.html"
 
@@ -41,6 +42,11 @@ class TraceFigure:
     is_false: bool
     lead: TraceLead
     drawing: Markup
+    timeline: tuple[TimelineEntry, ...]
+    is_good: bool
+    tone: str
+    loop: int | None
+    returns: bool
 
 
 @dataclass(frozen=True)
@@ -67,7 +73,7 @@ class CheckGroup:
 
 @dataclass(frozen=True)
 class FailureSection:
-    """Template data for a check with an unexpected result. Only the first trace of a model gets the step `viewer`."""
+    """Template data for a check with an unexpected result. Only the first failure of a model gets the step `viewer`."""
 
     anchor: str
     name: str
@@ -98,18 +104,19 @@ class ViolationSection:
     name: str
     bug: str
     command: str
-    figure: TraceFigure
+    viewer: TraceView
 
 
 def render_suite_page(report: SuiteReport) -> str:
     """Render a run as a self-contained HTML page."""
     # Names are unique only within a suite, and a run can have several.
     anchors = {id(outcome.check): f"check-{number}" for number, outcome in enumerate(report.outcomes, start=1)}
-    failures = _failure_sections(report, anchors)
-    changes = [_change_section(change, anchors[id(change.checks[0].check)]) for change in report.result.changes]
     expected = [outcome for outcome in report.outcomes if outcome.is_expected_violation]
-    known = [_violation_section(item, anchors[id(item.check)]) for item in expected if item.check.is_known_violation]
-    variants = [_violation_section(item, anchors[id(item.check)]) for item in expected if item.check.is_broken_variant]
+    viewers = _build_viewers([*report.featured_failures, *expected])
+    failures = _failure_sections(report, anchors, viewers)
+    changes = [_change_section(change, anchors[id(change.checks[0].check)]) for change in report.result.changes]
+    known = [_violation_section(item, anchors, viewers) for item in expected if item.check.is_known_violation]
+    variants = [_violation_section(item, anchors, viewers) for item in expected if item.check.is_broken_variant]
     linked = {section.anchor for section in failures} | {section.anchor for section in (*known, *variants)}
     links = {key: anchor for key, anchor in anchors.items() if anchor in linked}
     for change, section in zip(report.result.changes, changes, strict=True):
@@ -138,7 +145,7 @@ def render_suite_page(report: SuiteReport) -> str:
         tones=CSS_CLASSES,
         marks=VERDICT_MARKS,
         reproduce=printable(stored_command(report.reproduce)),
-        data=embedded_json({section.viewer.name: section.viewer.data for section in failures if section.viewer}),
+        data=embedded_json({viewer.name: viewer.data for viewer in viewers.values()}),
     )
 
 
@@ -149,10 +156,15 @@ def _source_files(outcomes: Sequence[CheckOutcome]) -> list[Path]:
     return [file.resolve() for file in dict.fromkeys((*suites, *models)) if file.is_file()]
 
 
-def _failure_sections(report: SuiteReport, anchors: dict[int, str]) -> list[FailureSection]:
-    featured = report.featured_failures
-    views = build_trace_views([outcome.counterexample for outcome in featured if outcome.counterexample is not None])
-    viewers = dict(zip((id(outcome.check) for outcome in featured), views, strict=True))
+def _build_viewers(outcomes: Sequence[CheckOutcome]) -> dict[int, TraceView]:
+    """Return a view of each outcome's counterexample, by the identity of its check."""
+    views = build_trace_views([outcome.counterexample for outcome in outcomes if outcome.counterexample is not None])
+    return dict(zip((id(outcome.check) for outcome in outcomes), views, strict=True))
+
+
+def _failure_sections(
+    report: SuiteReport, anchors: dict[int, str], viewers: dict[int, TraceView]
+) -> list[FailureSection]:
     sections = []
     for outcome in report.failures:
         viewer = viewers.get(id(outcome.check))
@@ -182,12 +194,13 @@ def _change_section(change: BehaviorChange, anchor: str) -> ChangeSection:
     )
 
 
-def _violation_section(outcome: CheckOutcome, anchor: str) -> ViolationSection:
-    assert outcome.counterexample is not None
+def _violation_section(
+    outcome: CheckOutcome, anchors: dict[int, str], viewers: dict[int, TraceView]
+) -> ViolationSection:
     check = outcome.check
     name = check.label if check.is_known_violation else check.model
     bug = "" if outcome.model is None or check.is_known_violation else first_paragraph(outcome.model.doc)
-    return ViolationSection(anchor, printable(name), bug, printable(check.command), _figure(outcome.counterexample))
+    return ViolationSection(anchors[id(check)], printable(name), bug, printable(check.command), viewers[id(check)])
 
 
 def _figure(trace: Trace) -> TraceFigure:
@@ -200,6 +213,11 @@ def _figure(trace: Trace) -> TraceFigure:
         diagram.is_false,
         build_lead(diagram),
         diagram_to_inline_svg(diagram),
+        build_timeline(diagram),
+        diagram.is_witness,
+        CSS_CLASSES[trace_style(trace)],
+        trace.loop,
+        trace.returns(),
     )
 
 

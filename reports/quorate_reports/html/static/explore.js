@@ -42,13 +42,26 @@ for (const panel of document.querySelectorAll("details[id]")) {
   panel.open = view.panels[panel.id] ?? panel.open;
   panel.firstElementChild.addEventListener("click", () => { view.panels[panel.id] = !panel.open; });
 }
-addEventListener("pagehide", () => sessionStorage.setItem("view", JSON.stringify({ ...view, top: scrollY })));
+// A jump to another state starts at the top, since the old position means nothing there.
+let isJump = false;
+addEventListener("click", (event) => { isJump = event.target.closest("#restart, .trail a") !== null; });
+addEventListener("pagehide", () => sessionStorage.setItem("view", JSON.stringify({ ...view, top: isJump ? 0 : scrollY })));
 const drawing = document.querySelector(".explorer .drawing");
 if (drawing) {
-  drawing.scrollTop = drawing.scrollHeight;
-  // The new page may be shorter than the last one.
-  document.body.style.minHeight = `${view.top + innerHeight}px`;
-  if (!document.getElementById("positional")) scrollTo({ top: view.top, behavior: "instant" });
+  revealLatestStep();
+  if (!document.getElementById("positional")) scrollTo({ top: view.top });
+}
+
+// Scroll the diagram, which may be both taller and wider than its figure, to the label of the last row.
+function revealLatestStep() {
+  const root = drawing.firstElementChild.shadowRoot;
+  const lastBox = (selector) => [...root.querySelectorAll(selector)].at(-1).getBoundingClientRect();
+  const frame = drawing.getBoundingClientRect();
+  const rowTop = lastBox(".band").top - frame.top - lastBox(".lane-names").height;
+  // The initial state has no step, only values.
+  const label = lastBox(root.querySelector(".row .step") ? ".row .step" : ".row text");
+  const room = Math.max(label.width, frame.width * 0.6); // for the arguments and values beside the label
+  drawing.scrollTo(label.left + room - frame.right, rowTop);
 }
 
 // Fetch the status of the background check.

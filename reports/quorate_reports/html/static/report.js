@@ -50,7 +50,11 @@ class Stepper {
     section.querySelector("input[type=search]").addEventListener("input", () => this.filter());
     section.querySelector("[data-only-changed]").addEventListener("change", () => this.filter());
     section.querySelector("[data-copy-state]").addEventListener("click", () => this.copy());
-    section.querySelector(".sequence")?.addEventListener("toggle", () => { this.arrange(); this.mark(); });
+    // Nothing can be measured while it is folded.
+    for (const fold of [section.querySelector(".sequence"), section.closest("details")]) {
+      fold?.addEventListener("toggle", () => { this.arrange(); this.mark(); });
+    }
+    section.closest("details")?.addEventListener("toggle", (event) => { if (event.target.open) activate(); });
     addEventListener("resize", () => { this.arrange(); this.mark(); });
     for (const entry of this.timeline.querySelectorAll("[data-entry]")) {
       entry.addEventListener("click", () => this.show(Number(entry.dataset.entry), true));
@@ -144,23 +148,28 @@ class Stepper {
     this.band.setAttribute("height", box.height + 12);
   }
 
-  // Scroll the current step's row into view, unless the reader has moved on to the state below the diagram.
+  // Scroll the current step's row into view, unless the reader has moved on to its state.
   reveal() {
     this.section.querySelector(".sequence")?.setAttribute("open", "");
     const { split, controls } = this;
     split.classList.add("stepping");
     split.style.setProperty("--step-height", `${this.steps[0].parentElement.offsetHeight}px`);
-    const row = this.currentRow();
-    if (!row || this.overview().getBoundingClientRect().bottom < innerHeight / 2) return;
+    // On a narrow screen the step itself follows the controls, and the reader may be halfway through its state.
+    const isNarrow = this.overview() === this.timeline;
+    const row = isNarrow ? this.steps[this.index].querySelector("h3") : this.currentRow();
+    const step = this.steps[this.index].getBoundingClientRect();
+    const middle = innerHeight / 2;
+    const isReading = isNarrow ? step.top < 0 && step.bottom > middle : this.drawing.getBoundingClientRect().bottom < middle;
+    if (!row || isReading) return;
     const { top, bottom } = row.getBoundingClientRect();
-    const margin = 104; // more than the height of the sticky controls and lane names
+    const margin = controls.offsetHeight + (isNarrow ? top - step.top : 56); // the sticky controls and lane names
     const limit = innerHeight * (split.matches(".two-columns") ? 0.95 : 0.6); // above the sticky step
     const before = { isInUse: controls.matches(":hover, :active"), top: controls.getBoundingClientRect().top, scrollY };
-    if (top < margin) scrollBy({ top: top - margin, behavior: "instant" });
-    else if (bottom > limit) scrollBy({ top: Math.min(bottom - limit, top - margin), behavior: "instant" });
+    if (top < margin) scrollBy({ top: top - margin });
+    else if (bottom > limit) scrollBy({ top: Math.min(bottom - limit, top - margin) });
     // The controls must stay under the pointer. Scrolling moves them unless they stick to the top of the window.
     const haveMoved = Math.abs(controls.getBoundingClientRect().top - before.top) > 1;
-    if (before.isInUse && haveMoved) scrollTo({ top: before.scrollY, behavior: "instant" });
+    if (before.isInUse && haveMoved) scrollTo({ top: before.scrollY });
   }
 
   filter() {
@@ -201,20 +210,24 @@ async function toClipboard(text) {
 }
 
 function followUrlFragment() {
-  document.querySelector("details:target")?.setAttribute("open", "");
+  const target = document.querySelector("details:target");
+  target?.setAttribute("open", "");
+  // While the section was folded, the page may have been too short to bring it to the top.
+  target?.scrollIntoView();
   const place = new URLSearchParams(location.hash.slice(1));
   const stepper = steppers.find(({ name }) => name === place.get("p"));
   if (!stepper) return;
+  stepper.section.closest("details")?.setAttribute("open", "");
   active = stepper;
   stepper.rounds = 0;
   stepper.show(Number.parseInt(place.get("s"), 10) || 0, false);
-  stepper.section.scrollIntoView({ behavior: "instant" });
+  stepper.section.scrollIntoView();
   stepper.reveal();
 }
 
 function onKey(event) {
   const usesArrows = event.target.closest("input:not([type=checkbox]), textarea, select");
-  if (!active || event.altKey || event.ctrlKey || event.metaKey || usesArrows) return;
+  if (!active || active.section.closest("details:not([open])") || event.altKey || event.ctrlKey || event.metaKey || usesArrows) return;
   if (event.key === "ArrowRight") active.next();
   else if (event.key === "ArrowLeft") active.previous();
   else return;
@@ -224,7 +237,7 @@ function onKey(event) {
 document.documentElement.classList.add("scripted");
 for (const section of document.querySelectorAll(".trace")) steppers.push(new Stepper(section));
 for (const stepper of steppers) stepper.show(stepper.returns ? stepper.loop + 1 : stepper.steps.length - 1, false);
-active = steppers[0] || null;
+active = steppers.find(({ section }) => !section.closest("details"));
 followUrlFragment();
 addEventListener("hashchange", followUrlFragment);
 document.addEventListener("keydown", onKey);

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
+from quorate import Bool, Message, Model, Network, Node
 from quorate.data.reasons.coverage_warnings import ConstantVariable
 from quorate.data.trace import StepData
 from quorate.data.verdict import Violated
@@ -28,9 +29,9 @@ def report(tmp_path, violated):
     return saved(tmp_path, violated)
 
 
-def saved(folder, result):
+def saved(folder, result, model=None):
     path = folder / "out.html"
-    path.write_text(check_to_html(result, reproduce="quorate check raft"))
+    path.write_text(check_to_html(result, reproduce="quorate check raft", model=model))
     return path.as_uri()
 
 
@@ -226,15 +227,15 @@ def test_diagram_is_not_clipped_on_a_desk_and_a_phone_shows_the_failing_step(vis
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("size", "row"), [(DESK, "data-row"), (PHONE, "data-entry")])
+@pytest.mark.parametrize(("size", "row"), [(DESK, '[data-row="{}"]'), (PHONE, '.step[data-index="{}"] h3')])
 def test_stepping_keeps_the_current_row_and_the_controls_in_view(visit, tmp_path, violated, trace, size, row):
     page = visit(long_report(tmp_path, violated, trace, 2), viewport=size)
     assert page.evaluate("scrollY") == 0
     page.keyboard.press("ArrowLeft")
-    expect(page.locator(f'[{row}="39"]')).to_be_in_viewport()
+    expect(page.locator(row.format(39))).to_be_in_viewport()
     expect(page.get_by_role("slider")).to_be_in_viewport()
     page.get_by_role("slider").press("Home")
-    expect(page.locator(f'[{row}="0"]')).to_be_in_viewport()
+    expect(page.locator(row.format(0))).to_be_in_viewport()
     expect(page.locator('.step[data-index="0"] h3')).to_be_in_viewport()
 
 
@@ -313,6 +314,11 @@ def test_phone_shows_a_lost_message_and_where_the_run_stays(visit, quorate):
     expect(entries.filter(has_text=f"(lost in step {loss.get_attribute('data-entry')})")).to_have_count(1)
     expect(entries.filter(has_text="stays here forever")).to_have_count(1)
     expect(entries.last).to_contain_text("stays here forever")
+    # The header also has `max_losses=0`, which limits another kind of loss.
+    expect(page.locator("header")).to_contain_text("any message may be lost")
+    assert quorate("show", "-o", "shown.html").code == 0
+    page.goto(Path("shown.html").resolve().as_uri())
+    expect(page.locator("header")).to_contain_text("any message may be lost")
 
 
 @pytest.mark.slow
@@ -397,3 +403,93 @@ def test_arrow_keys_step_after_a_click_on_the_checkbox(visit, report):
     page.get_by_role("checkbox", name="changed only").check()
     page.keyboard.press("ArrowLeft")
     assert shown(page) == [LAST - 1]
+
+
+def table_report(folder, violated, trace, nodes):
+    """Return the URL of a report whose state has a log for each of `nodes` servers."""
+    logs = {"#map": [[f"s{number}", [{"term": 1, "command": "c1"}]] for number in range(1, nodes + 1)]}
+    steps = (StepData(None, {}, {"current_log": logs}), StepData("wait", {}, {"current_log": logs}))
+    return saved(folder, replace(violated, verdict=Violated(replace(trace, steps=steps, decided_by=())), properties=()))
+
+
+@pytest.mark.slow
+def test_phone_shows_the_state_of_three_servers(visit, tmp_path, violated, trace):
+    page = visit(table_report(tmp_path, violated, trace, 3), viewport=PHONE)
+    table = page.locator(".step:visible .scroll")
+    expect(table.locator("tbody td")).to_have_count(3)
+    assert table.evaluate("e => e.scrollWidth - e.clientWidth") == 0
+
+
+@pytest.mark.slow
+@chromium_only
+def test_shadow_marks_a_table_that_scrolls(visit, tmp_path, violated, trace):
+    def has_shadow(nodes):
+        page = visit(table_report(tmp_path, violated, trace, nodes), viewport=PHONE)
+        table = page.locator(".step:visible .scroll")
+        table.scroll_into_view_if_needed()
+        box = table.bounding_box()
+        edge = {"x": box["x"] + box["width"] - 5, "y": box["y"] + 35, "width": 2, "height": 2}
+        drawn = page.screenshot(clip=edge)
+        table.evaluate("e => { e.style.backgroundImage = 'none'; }")
+        return drawn != page.screenshot(clip=edge)
+
+    assert (has_shadow(2), has_shadow(6)) == (False, True)
+
+
+@pytest.mark.slow
+def test_current_step_covers_no_other_card_on_a_phone(visit, tmp_path, violated, trace):
+    page = visit(long_report(tmp_path, violated, trace, 2), viewport=PHONE)
+    page.locator(".sequence > summary").click()
+    page.locator(".controls").evaluate("e => e.scrollIntoView({behavior: 'instant'})")
+    click_in_place(page, "Previous step", [39, 38])
+    card = page.locator(".step:visible")
+    expect(card).to_be_in_viewport(ratio=1)
+    tops = page.locator(".entry:visible").evaluate_all("all => all.map((e) => e.getBoundingClientRect().top)")
+    assert min(tops) >= card.evaluate("e => e.getBoundingClientRect().bottom")
+    page.locator('[data-entry="30"]').click()
+    expect(page.locator('.step[data-index="30"]')).to_be_in_viewport(ratio=1)
+
+
+def networked(**options):
+    """Return a model that has only a network with these options."""
+
+    class Wire(Model):
+        Site = Node(2)
+        Ping = Message(src=Site, dst=Site, is_urgent=Bool())
+        network = Network(Ping, **options)
+
+    return Wire()
+
+
+@pytest.mark.slow
+def test_pass_states_the_network_and_the_unchecked_deadlock(visit, tmp_path, holding, beside):
+    undecided_by_z3 = replace(
+        holding.properties[0], proof=next(item.proof for item in beside.properties if item.name == "slow")
+    )
+    page = visit(saved(tmp_path, replace(holding, properties=(undecided_by_z3,)), networked()))
+    for size in (DESK, PHONE):
+        page.set_viewport_size(size)
+        expect(page.get_by_text("any message may be lost, duplicated or reordered")).to_be_in_viewport()
+        expect(page.get_by_text("Not checked: deadlock")).to_be_in_viewport()
+    expect(page.locator(".properties .good")).to_have_text("holds")
+    expect(page.locator(".properties .warn, .properties .remark")).to_have_count(0)
+
+
+@pytest.mark.parametrize(
+    ("options", "semantics"),
+    [
+        ({"loss": True}, "any message may be lost, duplicated or reordered"),
+        ({"loss": False}, "any message may be duplicated or reordered"),
+        ({"duplicates": False}, "any message may be reordered"),
+        ({"duplicates": False, "loss": True}, "any message may be lost or reordered"),
+        ({"order": "fifo"}, "FIFO links"),
+        ({"order": "fifo", "duplicates": True}, "FIFO links; any message may be duplicated"),
+    ],
+)
+def test_header_names_only_the_faults_of_the_declared_network(holding, options, semantics):
+    assert f">Network: {semantics}<" in check_to_html(holding, reproduce="", model=networked(**options))
+
+
+def test_checked_deadlock_is_not_listed_as_unchecked(holding):
+    checked_deadlock = replace(holding.properties[0], name="no deadlock", kind="deadlock")
+    assert "Not checked" not in check_to_html(replace(holding, properties=(checked_deadlock,)), reproduce="")

@@ -102,12 +102,18 @@ def test_z3_column_appears_only_if_z3_ran(beside, holding):
 
 def test_undecided_property_has_explanatory_remark(beside, violated):
     remarks = page(beside).count('<small class="remark">')
-    # Five properties (not inductive, trivial, beyond the bounds, timed out, vacuous) and one action never taken.
-    assert remarks - page(beside).count(">proved with ") == 5 + 1
+    # Four properties (not inductive, trivial, beyond the bounds, vacuous) and one action never taken.
+    assert remarks - page(beside).count(">proved with ") == 4 + 1
     assert ">proved with " in page(beside)
     stopped = Inconclusive(StoppedAtViolation())
     properties = (violated.properties[0], replace(violated.properties[1], verdict=stopped))
     assert page(replace(violated, properties=properties)).count(stopped.reason) == 1
+
+
+def test_z3_timeout_is_reported_only_if_the_search_has_no_answer(beside, stopped):
+    slow = next(item for item in beside.properties if item.name == "slow")
+    assert "z3 was inconclusive" not in page(beside)
+    assert "z3 was inconclusive" in page(replace(stopped, properties=(replace(slow, verdict=stopped.verdict),)))
 
 
 def test_properties_undecided_by_an_early_stop_share_one_line(violated):

@@ -356,6 +356,56 @@ def test_step_keeps_scroll_position_and_panels_and_shows_its_result(visit, serve
     expect(page.locator('.drawing [data-row="31"]')).to_be_in_viewport()
 
 
+CROWD = """
+from quorate import Int, Map, Model, Node, action
+
+
+class Crowd(Model):
+    Member = Node(9)
+    tickets_drawn = Map(Member, Int(0, 1), init=0)
+
+    @action(m=Member)
+    def draw_a_ticket(self, m):
+        self.tickets_drawn[m] = 1 - self.tickets_drawn[m]
+"""
+
+
+@pytest.fixture(scope="module")
+def crowd(tmp_path_factory):
+    """The URL of the tenth step in a diagram that is wider than any figure. That step is on the last lane."""
+    process = started(tmp_path_factory.mktemp("crowd"), "Crowd", "--no-check", source=CROWD)
+    yield f"{process.address}?path=start{'.draw_a_ticket(m1)' * 9}.draw_a_ticket(m9)"
+    ended(process)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [DESK, PHONE], ids=["desk", "phone"])
+def test_jump_shows_the_state_and_its_enabled_steps(visit, crowd, size):
+    """Regression: a jump kept the scroll position, which could be beyond the end of the new page."""
+    page = visit(crowd, viewport=size)
+    for summary in ("Variables, expressions", "Go back to a step"):
+        page.get_by_text(summary).click()
+    for link, heading in ((".trail a >> nth=8", "After 8 steps"), ("text=restart", "Initial state")):
+        page.evaluate("scrollTo({ top: document.body.scrollHeight, behavior: 'instant' })")
+        assert page.evaluate("scrollY") > 0
+        page.locator(link).click()
+        expect(page.locator("h1")).to_have_text(heading)
+        page.wait_for_load_state()
+        assert page.evaluate("scrollY") == 0
+        expect(page.locator(".drawing")).to_be_in_viewport(ratio=1)
+        expect(page.locator("a.choice").first).to_be_in_viewport(ratio=1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [DESK, PHONE], ids=["desk", "phone"])
+def test_wide_diagram_is_legible_and_shows_the_latest_step(visit, crowd, size):
+    page = visit(crowd, viewport=size)
+    label = page.locator('[data-row="10"] text.step').first
+    assert label.evaluate("e => parseFloat(getComputedStyle(e).fontSize) * e.getScreenCTM().a") >= 11
+    expect(label).to_be_in_viewport(ratio=0.99)
+    assert page.evaluate("document.documentElement.scrollWidth") <= size["width"]
+
+
 @pytest.mark.slow
 def test_step_shows_milestones_without_violation(visit, serve):
     page = visit(f"{serve('Named', '--no-check')}?path=start.look(c1)")
