@@ -361,7 +361,7 @@ from quorate import Int, Map, Model, Node, action
 
 
 class Crowd(Model):
-    Member = Node(9)
+    Member = Node(8)
     tickets_drawn = Map(Member, Int(0, 1), init=0)
 
     @action(m=Member)
@@ -374,7 +374,8 @@ class Crowd(Model):
 def crowd(tmp_path_factory):
     """The URL of the tenth step in a diagram that is wider than any figure. That step is on the last lane."""
     process = started(tmp_path_factory.mktemp("crowd"), "Crowd", "--no-check", source=CROWD)
-    yield f"{process.address}?path=start{'.draw_a_ticket(m1)' * 9}.draw_a_ticket(m9)"
+    steps = (f".draw_a_ticket(m{number})" for number in (1, 1, *range(1, 9)))
+    yield f"{process.address}?path=start{''.join(steps)}"
     ended(process)
 
 
