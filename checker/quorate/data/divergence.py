@@ -8,6 +8,8 @@ from typing import Literal
 from quorate.data.errors import Span
 
 type DivergenceKind = Literal["new step", "missing step", "property", "none", "unknown"]
+OMITTED_LINES = "…"
+"""The text of an `EditedLine` that stands for the edited lines that are not quoted."""
 
 
 @dataclass(frozen=True)
@@ -20,7 +22,8 @@ class EditedLine:
     is_removed: bool
 
     def __str__(self) -> str:
-        return f"{'-' if self.is_removed else '+'} {self.text}  ({self.file}:{self.number})"
+        place = "" if self.text == OMITTED_LINES else f"  ({self.file}:{self.number})"
+        return f"{'-' if self.is_removed else '+'} {self.text}{place}"
 
 
 @dataclass(frozen=True)

@@ -19,6 +19,7 @@ NO_CHANGE = ("nothing changes", DIM)
 NO_VISIBLE_CHANGE = ("only hidden variables change", DIM)
 REDELIVERY = ("delivered again", WARN)
 MILESTONE_MARK = "◆"
+REMARK_MARK = "!"
 NEW_STEP_LABEL = "▲ new step"
 NUMBER_WIDTH = 6
 MAX_CALL_WIDTH = 24
@@ -43,12 +44,18 @@ class TraceLine:
     milestones: tuple[str, ...] = ()
     is_new: bool = False
     step_count: int = 1
+    remark: str = ""
+    is_kept: bool = False
+    """True if an abbreviated listing must show the row."""
 
 
 def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> None:
     """Write the initial state, one line per step and a lasso's loop. Abbreviate a long trace unless given a `view`."""
     rows = enumerate(_trace_lines(trace, view or StateView.default(trace)))
-    start, *steps = (replace(row, is_new=trace.is_new_step(number)) for number, row in rows)
+    start, *steps = (
+        replace(row, is_new=trace.is_new_step(number), is_kept=bool(row.remark) or _may_refuse_in_loop(trace, number))
+        for number, row in rows
+    )
     if view is None:
         steps = list(_fold_losses(trace, steps))
     call_width = _call_column_width([text_width(row.call) for row in (start, *steps) if row.values], page.width // 3)
@@ -61,6 +68,7 @@ def write_steps(page: TextPage, trace: Trace, view: StateView | None = None) -> 
         fitting = len(list(takewhile(lambda length: length < budget, lengths)))
         if fitting < len(steps):
             shown = set(essential[:fitting])
+    shown.update(index for index, row in enumerate(steps) if row.is_kept)
     _write_trace_line(page, start, call_width)
     first_new = next((index for index, row in enumerate(steps) if row.is_new), None)
     for is_shown, group in groupby(range(len(steps)), key=lambda index: index in shown or index == first_new):
@@ -94,6 +102,17 @@ def _rank_rows(trace: Trace, rows: Sequence[TraceLine]) -> tuple[list[int], list
     split = sum(number <= stem_steps for number in accumulate(row.step_count for row in rows))
     stem, tail = _ends_first(indices[:split]), _ends_first(indices[split:])
     return [*tail[:MIN_TAIL_ROWS], *stem, *tail[MIN_TAIL_ROWS:MAX_TAIL_ROWS]], tail[MAX_TAIL_ROWS:]
+
+
+def _may_refuse_in_loop(trace: Trace, number: int) -> bool:
+    """Return True for a delivery in a lasso's loop that changes only networks, or whose reply may be a refusal."""
+    if trace.loop is None or not trace.loop < number < len(trace.steps):
+        return False
+    step = trace.steps[number]
+    if step.received is None or step.failure == "loss":
+        return False
+    changes = diff_states(trace.shown(number - 1), trace.shown(number))
+    return bool(step.sent) or all(format_value(step.received) in (change.old or "") for change in changes)
 
 
 def _only_sends(trace: Trace, number: int) -> bool:
@@ -178,9 +197,9 @@ def _trace_lines(trace: Trace, view: StateView) -> Iterator[TraceLine]:
         placeholder = NO_CHANGE if step.state == trace.steps[number - 1].state else NO_VISIBLE_CHANGE
         values = values or (() if step.title else (placeholder,))
         values += (REDELIVERY,) if number in repeated else ()
-        if step.ignored_because:
+        if step.ignored_because and not trace.remark(number).endswith(step.ignored_because):
             values += (f"ignored because {printable(step.ignored_because)}",)
-        yield TraceLine(label, format_step(step), values, step.milestones)
+        yield TraceLine(label, format_step(step), values, step.milestones, remark=trace.remark(number))
     failing = trace.failing()
     if trace.fault is not None and failing is not None and trace.property is None:
         call = format_step(failing)
@@ -242,6 +261,8 @@ def _write_trace_line(page: TextPage, row: TraceLine, call_width: int) -> None:
     _write_call_and_values(page, row, call_width)
     if row.is_new:
         page.line((NEW_STEP_LABEL, WARN), indent=NUMBER_WIDTH)
+    if row.remark:
+        page.line((f"{REMARK_MARK} {printable(row.remark)}", WARN), indent=NUMBER_WIDTH, hang=2)
     for milestone in row.milestones:
         page.line((f"{MILESTONE_MARK} {printable(milestone)}", BOLD), indent=NUMBER_WIDTH, hang=2)
 

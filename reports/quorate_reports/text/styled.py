@@ -12,6 +12,7 @@ from quorate_reports.text.columns import text_width
 type Segment = str | tuple[str, str]
 """A plain string, or a (text, style) pair with a style from `quorate_reports.text.console`."""
 WORD_PATTERN = re.compile(r"\s*\S+\s*")
+NAME_PATTERN = re.compile(r".+?(?:[(\[=.,|]\s*|$)", re.DOTALL)
 DELETE_CONTROL_CHARS = dict.fromkeys(map(ord, "\a\b\v\f\r"))
 """A `str.translate` table that removes characters that would move the cursor or ring the bell."""
 TAB_SIZE = 8
@@ -85,12 +86,20 @@ def wrap_words(words: Iterable[StyledText], width: int, *, hang: int = 0) -> Ite
     """
     line = StyledText()
     for word in words:
-        for piece in _split_word(word, max(width - hang, 1)):
+        room = max(width - hang, 1)
+        for piece in (piece for part in _split_at_names(word, room) for piece in _split_word(part, room)):
             if line.plain and line.width + piece.rstrip().width > width:
                 yield line.rstrip()
                 line = StyledText.of(" " * hang)
             line = line.concat(piece)
     yield line.rstrip()
+
+
+def _split_at_names(word: StyledText, width: int) -> list[StyledText]:
+    """Split a word that is wider than `width` after each bracket, dot, comma and equals sign."""
+    if word.rstrip().width <= width:
+        return [word]
+    return [word.substring(*part.span()) for part in NAME_PATTERN.finditer(word.plain)]
 
 
 def _split_word(word: StyledText, width: int) -> Iterator[StyledText]:

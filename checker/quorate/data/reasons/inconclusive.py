@@ -130,7 +130,7 @@ class BoundsHit:
 class TemporalUndecided:
     """A temporal property of the given `kind` that is undecided because the search was incomplete (`why`).
 
-    `run` reaches a bound while the property is pending.
+    `run` reaches a bound while the property is pending, or a state that cannot recover within the bounds.
     """
 
     why: InconclusiveReason
@@ -302,7 +302,7 @@ def describe_reason(reason: InconclusiveReason) -> str:
             return f"a bound was hit: {', '.join(conditions)}"
         case TemporalUndecided(BoundsHit((condition,))) if condition == SCENARIO_CONSTRAINT:
             return "the verdict depends on runs outside the --along scenario, which were not explored"
-        case TemporalUndecided(run=run) if run is not None:
+        case TemporalUndecided(_, kind, run) if run is not None and kind != "recoverable":
             return "no violation lies within the bounds, but a run reaches one while the property is pending"
         case MayNotComeToRest(actions):
             return f"{join_names(actions)} may repeat forever, and covering cannot decide whether that is fair"

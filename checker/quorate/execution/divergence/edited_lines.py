@@ -15,14 +15,16 @@ import re
 import sys
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import groupby
 from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any
 
-from quorate.data.divergence import EditedLine
+from quorate.data.divergence import OMITTED_LINES, EditedLine
 from quorate.data.errors import Span
 from quorate.execution.divergence.edited_constants import edited_constants
 from quorate.execution.divergence.edited_declarations import DeclarationPart, declaration_parts, edited_declarations
+from quorate.execution.step_replay import guard_of
 from quorate.host.step_polling import call_traced
 from quorate.language.code_analysis.call_graph import tree_nodes
 from quorate.language.code_analysis.members import method_function
@@ -82,14 +84,20 @@ def find_edit(
     Otherwise, if there are too many edits, those are preferred that mention a variable which the property `reads`.
     """
     old, new = _ran_statements(run_old), _ran_statements(run_new)
-    kept = slice(-MAX_LINES_PER_VERSION, None) if at_end else slice(MAX_LINES_PER_VERSION)
     differing = [list(_edited_lines(old, new, is_old=True)), list(_edited_lines(new, old, is_old=False))]
     history = {line for model in models for line in _omitted_history(model)}
     differing = [[(ran, number) for ran, number in side if (ran.path, number) not in history] for side in differing]
-    written = ([(ran, number) for ran, number in side if not ran.is_generated] for side in differing)
-    removed, added = (_most_telling(side, () if at_end else reads)[kept] for side in written)
+    written = [[(ran, number) for ran, number in side if not ran.is_generated] for side in differing]
+    removed, added = (_most_telling(side, reads, at_end=at_end) for side in written)
     functions = tuple(ran.function.name for ran, _ in (*removed, *added))
-    quoted = [(ran.path, number, side is removed) for side in (removed, added) for ran, number in side]
+    quoted = []
+    omitted = set()
+    for side, kept in zip(written, (removed, added), strict=True):
+        shown = {(ran.path, number) for ran, number in kept}
+        for is_shown, group in groupby(dict.fromkeys((ran.path, number) for ran, number in side), shown.__contains__):
+            places = [(*place, kept is removed) for place in group]
+            quoted += places if is_shown else places[:1]
+            omitted.update(() if is_shown else places[:1])
     spans = [Span(ran.path, number, 0, number, 0) for ran, number in added]
 
     old_code, new_code = ([(ran.path, ran.node) for ran in side] for side in (old, new))
@@ -114,8 +122,13 @@ def find_edit(
     entered = [ran for ran in new if not ran.is_generated and (ran.function.name in functions or not old)]
     spans += [name_span(ran.function, ran.path) for ran in entered]
     lines = tuple(
-        EditedLine(Path(path).name, number, _line_text(path, number), is_removed)
-        for path, number, is_removed in dict.fromkeys(quoted)
+        EditedLine(
+            Path(path).name,
+            number,
+            OMITTED_LINES if (path, number, is_old) in omitted else _line_text(path, number),
+            is_old,
+        )
+        for path, number, is_old in dict.fromkeys(quoted)
     )
     return SourceEdit(lines, next(iter(spans), None), functions)
 
@@ -143,18 +156,21 @@ def _lines_missing_from(own: Sequence[DeclarationPart], other: Sequence[Declarat
     return [line for line in lines if _line_text(*line) not in texts][:MAX_LINES_PER_VERSION]
 
 
-def _most_telling(lines: list[tuple[_RanStatement, int]], reads: Collection[str]) -> list[tuple[_RanStatement, int]]:
-    """If there are too many lines, omit those that only assign a local."""
-    effects = [
-        (ran, number)
-        for ran, number in lines
-        if not (isinstance(ran.node, ast.Assign) and isinstance(ran.node.targets[0], ast.Name))
-    ]
-    if len(effects) > MAX_LINES_PER_VERSION:
-        relevant = [line for line in effects if any(getattr(n, "attr", None) in reads for n in ast.walk(line[0].node))]
-        conditions = [line for line in effects if isinstance(line[0].node, ast.expr)][:1]
-        effects = [line for line in effects if line in (*conditions, *relevant)] if relevant else effects
-    return effects if effects and len(lines) > MAX_LINES_PER_VERSION else lines
+def _most_telling(
+    lines: list[tuple[_RanStatement, int]], reads: Collection[str], *, at_end: bool
+) -> list[tuple[_RanStatement, int]]:
+    """Choose the lines to quote: a changed condition, those that mention one of the `reads`, and other effects."""
+    ordered = lines[::-1] if at_end else lines
+    conditions = [line for line in ordered if isinstance(line[0].node, ast.expr) or guard_of(line[0].node)]
+
+    def rank(line: tuple[_RanStatement, int]) -> tuple[bool, bool, bool]:
+        node = line[0].node
+        is_relevant = not at_end and any(getattr(part, "attr", None) in reads for part in ast.walk(node))
+        assigns_local = isinstance(node, ast.Assign) and isinstance(node.targets[0], ast.Name)
+        return line not in conditions[:1], assigns_local, not is_relevant
+
+    kept = sorted(ordered, key=rank)[:MAX_LINES_PER_VERSION]
+    return [line for line in lines if line in kept]
 
 
 def _edited_lines(

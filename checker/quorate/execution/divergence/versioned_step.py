@@ -7,9 +7,11 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
-from quorate.data.trace import RECIPIENT_FIELDS, Data
+from quorate.data.trace import RECIPIENT_FIELDS, Data, StatePath
 from quorate.execution.explanation.explain_step import Attempt, attempt_step
 from quorate.execution.expressions.expression_values import show_value
+from quorate.execution.step_replay import StepReplay
+from quorate.execution.trace_building.step_causes.step_inputs import accessed_cells
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, value_to_data
@@ -56,6 +58,13 @@ class VersionedStep:
     def attempt(self) -> Attempt | None:
         """Explain the step's result, or return None if the model has no such step."""
         return attempt_step(self.model, self.action, *self._choices[0]) if self.action and self._choices else None
+
+    def cells(self) -> list[StatePath]:
+        """Return the cells that the step's code accesses."""
+        if self.action is None or not self._choices:
+            return []
+        replay = StepReplay(self.model, self.action, *self._choices[0])
+        return [cell.path for cell in accessed_cells(replay, replay.accesses)]
 
     def run(self) -> None:
         """Run the step's code again, for a tracer."""

@@ -1,4 +1,4 @@
-"""Recognition of the handlers with which a model loses messages itself, instead of declaring `loss=True`."""
+"""Recognition of the steps with which a model loses messages or crashes itself, instead of declaring faults."""
 
 from __future__ import annotations
 
@@ -7,10 +7,19 @@ from collections.abc import Collection
 from quorate.data.nouns import name_words
 from quorate.language.model import Model
 from quorate.language.state import State, Transition
-from quorate.language.types import NetworkType
+from quorate.language.types import NetworkType, loss_actions
 
 LOSS_WORDS = frozenset({"lose", "loses", "lost", "loss"})
 DROP_WORDS = frozenset({"drop", "drops", "message", "msg", "packet", "network"})
+
+
+def is_loss_or_crash(model: Model, action: str) -> bool:
+    """Return True for a generated loss or crash, and for an action whose name starts or ends with such a verb."""
+    if action in loss_actions(model._meta.variables) or type(model).fault_actions.get(action) in ("crash", "loss"):
+        return True
+    # `detect_crash` and `on_loss` react to a fault.
+    words = name_words(action)
+    return words[0] in ("crash", "lose") or words[-1] == "crashes"
 
 
 def is_own_loss_step(model: Model, before: State, step: Transition, counters: Collection[str]) -> bool:

@@ -13,6 +13,7 @@ from typing import Any
 
 from quorate.data.property_kinds import TraceKind
 from quorate.data.trace import (
+    COUNTEREXAMPLE_KINDS,
     LONG_RUN,
     NO_EXPLANATION,
     RECIPIENT_FIELDS,
@@ -159,12 +160,19 @@ class Participants:
     def _explained(self, trace: Trace, reason: Reason | None, run: Execution) -> Trace:
         trace = with_explanation(trace, reason, self._model, run.states)
         trace = self._with_causes(with_property_info(trace, self._model), run)
+        if trace.kind in COUNTEREXAMPLE_KINDS and 0 < len(run.steps) <= LONG_RUN:
+            # Imported lazily because most checks find no counterexample.
+            from quorate.execution.trace_building.step_causes.backward_slice import BackwardSlice
+
+            with _omitted_on_error():
+                trace = replace(trace, causes=BackwardSlice(trace, self._model, run).causes())
         if self._model._known_bug is not None:
             # Imported lazily because few models are broken variants.
             from quorate.execution.divergence.compare import with_divergence_from_base
 
             trace = with_divergence_from_base(trace, self._model)
-        return replace(trace, decided_by=tuple(map(self._in_data_form, trace.decided_by)))
+        causes = tuple(replace(cause, cells=tuple(map(self._in_data_form, cause.cells))) for cause in trace.causes)
+        return replace(trace, causes=causes, decided_by=tuple(map(self._in_data_form, trace.decided_by)))
 
     def _in_data_form(self, path: StatePath) -> StatePath:
         """Replace the labels of nodes in a path by their names, under which a trace's states have them."""

@@ -18,6 +18,7 @@ from quorate.data.trace import (
     SequencePosition,
     Source,
     StatePath,
+    StepCause,
     StepData,
     Trace,
     UnhandledMessage,
@@ -69,6 +70,7 @@ def metadata_to_data(trace: Trace) -> dict[str, Any]:
         **({"hidden": list(trace.hidden)} if trace.hidden else {}),
         **({"unhandled": [asdict(entry) for entry in trace.unhandled]} if trace.unhandled else {}),
         **({"blocked": list(map(_blocked_to_data, trace.blocked))} if trace.blocked else {}),
+        **({"causes": list(map(_cause_to_data, trace.causes))} if trace.causes else {}),
         **({"diagram_variables": list(trace.diagram_variables)} if trace.diagram_variables else {}),
         **({"parties": list(trace.parties)} if trace.parties else {}),
         **({"data_nodes": list(trace.data_nodes)} if trace.data_nodes else {}),
@@ -147,6 +149,7 @@ def metadata_from_data(data: Mapping[str, Any]) -> dict[str, Any]:
         "hidden": read_unique_names(data, "hidden"),
         "unhandled": tuple(map(_unhandled_from_data, read_field(data, "unhandled", list, optional=True) or ())),
         "blocked": tuple(map(_blocked_from_data, read_field(data, "blocked", list, optional=True) or ())),
+        "causes": tuple(map(_cause_from_data, read_field(data, "causes", list, optional=True) or ())),
         "diagram_variables": read_unique_names(data, "diagram_variables"),
         "parties": read_unique_names(data, "parties"),
         "data_nodes": read_unique_names(data, "data_nodes"),
@@ -333,6 +336,16 @@ def _step_from_data(data: Any, index: int) -> StepData:
         )
     except ValueError as error:
         raise ValueError(f"steps[{index}]: {error}") from None
+
+
+def _cause_to_data(cause: StepCause) -> dict[str, Any]:
+    return {"step": cause.step, "cells": [list(path) for path in cause.cells], "remark": cause.remark}
+
+
+def _cause_from_data(data: Any) -> StepCause:
+    if not isinstance(data, dict):
+        raise ValueError('"causes" contains a value that is not an object')
+    return StepCause(read_field(data, "step", int), read_decided_by(data, "cells"), read_field(data, "remark", str))
 
 
 def _unhandled_from_data(data: Any) -> UnhandledMessage:

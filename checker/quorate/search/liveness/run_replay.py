@@ -9,11 +9,12 @@ from typing import Any
 
 from quorate.data.fairness_notes import StarvedSteps
 from quorate.data.reasons.trace_notes import MAX_LISTED_NAMES, RunIsStuck
-from quorate.data.trace import FAIR_STEP_PRUNED, Trace
+from quorate.data.trace import FAIR_STEP_PRUNED, GOAL_BEYOND_BOUNDS, Trace
 from quorate.execution.conditions import find_condition_fault, violated_constraint
 from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.fairness_groups import groups_of_steps
 from quorate.execution.lasso_evaluation import LassoVerdict, find_starved_action, loop_states, non_stuttering_steps
+from quorate.execution.trace_building.loss_steps import is_loss_or_crash
 from quorate.language.actions import ignoring_bounds
 from quorate.language.fair_loss import fair_loss_networks
 from quorate.language.model import Model
@@ -57,6 +58,10 @@ class RunReplay:
         if cause[1].endswith(FAIR_STEP_PRUNED) and self._prunes_fair_increment(states[-1]):
             reasons.append(VERSION_HINT)
         return dataclasses.replace(self.replay.build_trace("run", prop.name, states), reasons=tuple(reasons))
+
+    def stranded_trace(self, prop: Property, states: list[State]) -> Trace:
+        """Return the trace to a state that can reach the goal of a `@recoverable` property only beyond a bound."""
+        return dataclasses.replace(self.replay.build_trace("run", prop.name, states), reasons=(GOAL_BEYOND_BOUNDS,))
 
     def _prunes_fair_increment(self, state: State) -> bool:
         """Return True if a bound keeps a fair step from taking an integer out of its range."""
@@ -107,14 +112,13 @@ class RunReplay:
         self, states: list[State], loop: int, steps: list[Transition]
     ) -> RunIsStuck | StarvedSteps | None:
         """Return a note on the steps that the cycle enables but never takes, or on a deadlock; otherwise None."""
-        # That a run could lose yet another message explains nothing.
-        losses = loss_actions(fair_loss_networks(self.model._meta.variables))
         taken = {self._format_call(step): step_label(self.model, step.action) for step in steps}
         enabled = [
             {
                 self._format_call(step): step_label(self.model, step.action)
                 for step in non_stuttering_steps(self.model, state)
-                if step.action not in losses
+                # That a run could lose yet another message or node explains nothing.
+                if not is_loss_or_crash(self.model, step.action)
             }
             for state in loop_states(states, loop)
         ]
@@ -123,7 +127,9 @@ class RunReplay:
         idle = dict.fromkeys(action for action in calls.values() if action not in taken.values())
         names = list(idle) or list(calls)
         if not names:
-            return None if steps else RunIsStuck()
+            losses = loss_actions(fair_loss_networks(self.model._meta.variables))
+            can_fail = any(step.action not in losses for step in non_stuttering_steps(self.model, states[-1]))
+            return None if steps or can_fail else RunIsStuck()
         if not steps:
             return StarvedSteps(tuple(names), "at the end")
         always = all(

@@ -216,6 +216,7 @@ class _DiagramBuilder:
             milestones=tuple(printable(text) for text in step.milestones if not self.lane_state.repeats(text, number)),
             is_titled=bool(step.title),
             lane_values=values,
+            remark=printable(self.trace.remark(number)),
             is_new=self.trace.is_new_step(number),
             is_last_write=number in self.lane_state.last_writes and self._row_highlight(number) == "plain",
         )

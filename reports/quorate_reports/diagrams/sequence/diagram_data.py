@@ -80,6 +80,8 @@ class DiagramRow:
     """True if the step precedes the highlighted one, and is the last to change a value that decides the verdict."""
     is_new: bool = False
     """True if the model's previous version would not take the step."""
+    remark: str = ""
+    """The write that the step skips or the old value that it uses, if the violation depends on it."""
 
 
 @dataclass(frozen=True)

@@ -152,7 +152,12 @@ def note_label(diagram: SequenceDiagram, number: int, width: float) -> ShapeBloc
         entries += [variable_spans(line) for _, lines in row.state for line in lines]
     if len(entries) > MAX_NOTES:
         entries[MAX_NOTES - 1 :] = [[(f"… {len(entries) - MAX_NOTES + 1} more", "place")]]
-    return stack(_note(spans, width) for spans in entries)
+    remarks = [remark_label(row.remark, width)] if row.remark else []
+    return stack([*remarks, *(_note(spans, width) for spans in entries)])
+
+
+def remark_label(text: str, width: float) -> ShapeBlock:
+    return framed(paragraph(text, width - 10), "box fault")
 
 
 def _note(spans: Sequence[TextSpan], width: float) -> ShapeBlock:

@@ -8,12 +8,14 @@ import sys
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from math import inf
 
-from quorate.data.trace import BlockedStep, SequencePosition, StatePath, Trace
+from quorate.data.trace import BlockedStep, SequencePosition, StatePath, StepCause, Trace
+from quorate_reports.diagrams.palette import SHADE_COUNT
 from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
 from quorate_reports.diagrams.sequence.lane_roles import constant_roles
 from quorate_reports.diagrams.sequence.lane_values import Cell, LaneValue, ValueStyle, is_enum
-from quorate_reports.diagrams.sequence.last_writes import cell_value, is_likely_source, last_writes
+from quorate_reports.diagrams.sequence.last_writes import cell_value, last_writes
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_network, record_fields
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.values import Change, printable
@@ -34,6 +36,7 @@ MAX_DECIDING_WIDTH = 140
 """The limit for a value that decides the verdict and cannot be split."""
 MAX_CAUSE_VARIABLES = 2
 MAX_ROLES = 2
+MIN_FREE_SHADES = 4
 
 
 class LaneState:
@@ -45,6 +48,7 @@ class LaneState:
     def __init__(self, trace: Trace, view: StateView, owners: Mapping[str, int]) -> None:
         trace = _with_causes(trace)
         self._trace, self._view, self._owners = trace, view, owners
+        self._cause_ranks: dict[StatePath, float] = {}
         self._actor_variables = actor_variables(trace)
         self._nodes = [node for node in trace.lanes if node in owners]
         # The values of pinned expressions are listed in every row's note instead.
@@ -105,7 +109,9 @@ class LaneState:
         self, tracked: TrackedVariable, style: ValueStyle, row: int, deciding: Sequence[StatePath]
     ) -> LaneValue:
         """Return a lane's value. A step invariant also reads the state before, so its deciding values show both."""
+        inputs = [path for cause in _prominent_causes(self._trace) if cause.step == row for path in cause.cells]
         value = style.lane_value(tracked, row, deciding)
+        value = replace(value, cause_rank=self._cause_rank(tracked), is_input=bool(tracked.deciding_parts(inputs)))
         divergence = None if tracked.variable in self._trace.history else self._trace.divergence
         if divergence is not None and self._trace.is_new_step(row):
             # The cells are those of the one step that the summary names.
@@ -146,7 +152,7 @@ class LaneState:
     @property
     def node_variables(self) -> list[list[TrackedVariable]]:
         """The values that change on the nodes, drawn or not, in groups that have one value per node."""
-        return [group for groups in self._per_node.values() for group in groups]
+        return [group for groups in self._per_node.values() for group in groups if _changes(group)]
 
     def roles(self) -> dict[str, tuple[str, ...]]:
         """Return, for each node, the values that never change and distinguish it from the other nodes of its type."""
@@ -259,8 +265,14 @@ class LaneState:
         return all(text_width(text) <= width for text in texts)
 
     def _matters(self, tracked: TrackedVariable) -> bool:
-        """Return True if a value changes or decides the verdict."""
-        return tracked.ever_changes or self._decides(tracked)
+        """Return True if a value changes, decides the verdict or is read on the way to it."""
+        return tracked.ever_changes or self._decides(tracked) or self._cause_rank(tracked) < inf
+
+    def _cause_rank(self, tracked: TrackedVariable) -> float:
+        if tracked.path not in self._cause_ranks:
+            ranks = (rank for rank, cause in enumerate(self._trace.causes) if tracked.deciding_parts(cause.cells))
+            self._cause_ranks[tracked.path] = next(ranks, inf)
+        return self._cause_ranks[tracked.path]
 
     def _decides(self, tracked: TrackedVariable) -> bool:
         return bool(tracked.deciding_parts(self._trace.decided_by))
@@ -270,30 +282,24 @@ class LaneState:
         return len(set(map(self._decides, tracked.leaves()))) > 1
 
     def _select_node_groups(self) -> list[list[TrackedVariable]]:
-        """Choose the requested values, or else those that the property reads, their source, and others that change."""
+        """Choose the requested values, or else those that the property reads, their inputs, and others that change."""
         if self._requested:
             return [group for name in self._requested for group in self._per_node.get(name, ())]
         read = [group for name in self._read for group in self._per_node.get(name, ())]
-        read.sort(key=lambda group: not any(map(self._decides, group)))
+        read.sort(key=lambda group: (not any(map(self._decides, group)), min(map(self._cause_rank, group))))
         chosen = _add_while_room([], read, MAX_NODE_VALUES)
         # A log's entries are stamped with a `term`, which is hard to follow without the variable of that name.
         stamps = {name for group in chosen for name in ValueStyle(group, self._nodes).cell_fields}
         others = [group for groups in self._per_node.values() for group in groups if group not in chosen]
         chosen = _add_while_room(chosen, [group for group in others if group[0].label in stamps], MAX_NODE_VALUES)
         others = [group for group in others if group not in chosen]
-        enums = [group for group in others if self._is_enum(group)]
+        enums = [group for group in others if self._is_enum(group) and _changes(group)]
         if not any(map(self._is_enum, chosen)):
             # An enum is usually the node's role or phase, and a color takes no space.
             chosen += _add_while_room([], enums, 1)
-        sources = [group for group in others if group not in chosen and self._is_source(group)]
-        # If several values match, most of them do so by chance.
-        if len(sources) == 1:
-            chosen = _add_while_room(chosen, sources, MAX_NODE_VALUES)
+        others.sort(key=lambda group: min(map(self._cause_rank, group)))
         # The cause of a violation is often in a variable that the property does not read.
         return _add_while_room(chosen, [group for group in others if group not in chosen], MAX_NODE_VALUES)
-
-    def _is_source(self, group: Sequence[TrackedVariable]) -> bool:
-        return any(is_likely_source(tracked, self._trace, self.last_writes) for tracked in group)
 
     def _is_enum(self, group: Sequence[TrackedVariable]) -> bool:
         return is_enum((value for tracked in group for value in tracked.history), self._trace.lanes)
@@ -301,12 +307,17 @@ class LaneState:
     def _style_groups(self, groups: Sequence[list[TrackedVariable]]) -> list[tuple[TrackedVariable, ValueStyle]]:
         """Pair each value with its style, in declaration order. An enum has priority over a boolean as the color."""
         enums = sorted(filter(self._is_enum, groups), key=lambda group: isinstance(group[0].history[0], bool))
-        colors = _add_while_room([], sorted(enums, key=lambda group: not any(v.ever_changes for v in group)), 1)
+        colors = _add_while_room([], sorted(enums, key=lambda group: not _changes(group)), 1)
         order = [group for name in self._variables for group in self._per_node.get(name, ())]
-        styled, used_shades = [], 0
+        plain = [ValueStyle(group, self._nodes) for group in groups if group not in colors]
+        used_shades = {shade for style in plain for shade in style.used_shades}
+        styled = []
         for group in sorted(groups, key=order.index):
-            style = ValueStyle(group, self._nodes, first_shade=used_shades if group in colors else None)
-            used_shades += style.shade_count if group in colors else 0
+            # A color belongs to one variable. If too few are left, the values are drawn as text.
+            free = [shade for shade in range(SHADE_COUNT) if shade not in used_shades]
+            needed = min(MIN_FREE_SHADES, max(2, len({value for tracked in group for value in tracked.values})))
+            style = ValueStyle(group, self._nodes, free if group in colors and len(free) >= needed else ())
+            used_shades |= style.used_shades
             styled += [(tracked, style) for tracked in group]
         return styled
 
@@ -339,10 +350,11 @@ class LaneState:
         others = [leaf for name in shared if name not in skipped for leaf in self._variables[name].leaves()]
         # A variable that only faults change is a fault budget, and the faults themselves are drawn.
         rows = [number for number, step in enumerate(self._trace.steps) if step.failure is None]
-        context = [leaf for leaf in others if any(map(leaf.changes_at, rows)) and not self._requested]
+        context = [leaf for leaf in others if any(map(leaf.changes_at, rows)) or self._cause_rank(leaf) < inf]
+        context = [] if self._requested else context
         narrow = [leaf for leaf in context if leaf.width <= MAX_CONTEXT_WIDTH]
-        # If not all fit, those that change most often tell most of the story.
-        narrow.sort(key=lambda leaf: -sum(map(leaf.changes_at, rows)))
+        # If not all fit, the inputs of the violation tell most of the story, and then those that change most often.
+        narrow.sort(key=lambda leaf: (self._cause_rank(leaf), -sum(map(leaf.changes_at, rows))))
         room = max(MAX_CONTEXT_LANES, MAX_LANES - len(self._owners)) - len(lanes)
         lanes += [leaf for leaf in context if leaf in narrow[: max(0, room)]]
         # A single lane for the time replaces the lanes of all timers.
@@ -369,6 +381,17 @@ class LaneState:
         yield from (name for name, tracked in self._variables.items() if any(map(tracked.changes_at, ticks)))
 
 
+def _changes(group: Sequence[TrackedVariable]) -> bool:
+    return any(tracked.ever_changes for tracked in group)
+
+
+def _prominent_causes(trace: Trace) -> list[StepCause]:
+    """Return the causes with a remark, and the reads of the edit."""
+    return [
+        cause for rank, cause in enumerate(trace.causes) if cause.remark or (not rank and trace.is_new_step(cause.step))
+    ]
+
+
 def _is_counterpart(tracked: TrackedVariable, other: TrackedVariable) -> bool:
     """Return True for the same part of one variable, on any two nodes."""
     return (tracked.variable, tracked.label) == (other.variable, other.label)
@@ -382,8 +405,8 @@ def _blocks_last_state(step: BlockedStep, trace: Trace) -> bool:
 
 
 def _with_causes(trace: Trace) -> Trace:
-    """Also draw the state that an edit changes. Blame the state that disables a missing step or, if there is none,
-    the step that came closest to helping a stuck run."""
+    """Also draw the state that an edit or a remark concerns. Blame the state that disables a missing step or, if
+    there is none, the step that came closest to helping a stuck run."""
     divergence = trace.divergence
     if divergence is not None and divergence.kind == "missing step":
         cells = blamed = divergence.cells
@@ -394,7 +417,9 @@ def _with_causes(trace: Trace) -> Trace:
         cells = () if closest is None else closest.cells
         blamed = cells if closest is not None and _blocks_last_state(closest, trace) else ()
     names = [name for name in dict.fromkeys(path[0] for path in cells) if name not in trace.history]
-    names = names[:MAX_CAUSE_VARIABLES]
+    inputs = dict.fromkeys(path[0] for cause in _prominent_causes(trace) for path in cause.cells)
+    drawn = {*names[:MAX_CAUSE_VARIABLES], *(trace.diagram_variables or trace.reads), *trace.history}
+    names[MAX_CAUSE_VARIABLES:] = [name for name in inputs if name not in drawn][:MAX_CAUSE_VARIABLES]
     trace = replace(trace, decided_by=(*blamed, *trace.decided_by))
     if not trace.diagram_variables:
         return replace(trace, reads=(*trace.reads, *names))

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from itertools import cycle
+from math import inf
 from string import digits
 from typing import Literal
 from zlib import crc32
 
 from quorate.data.trace import Data, StatePath
+from quorate_reports.diagrams.palette import SHADE_COUNT
 from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, record_fields
 from quorate_reports.text.values import format_value
 
@@ -51,6 +54,10 @@ class LaneValue:
     is_last_write: bool = False
     is_edited: bool = False
     """True in a new step for a value that the previous version writes differently, or that disables the step there."""
+    cause_rank: float = inf
+    """The position of the first of the trace's causes that reads the value, in any step."""
+    is_input: bool = False
+    """True if the row's step is new or has a remark, and the value decides what it does."""
     is_index: bool = False
     """True if the violated condition indexes a sequence by the value."""
     pointers: tuple[float, ...] = ()
@@ -65,22 +72,24 @@ class LaneValue:
 class ValueStyle:
     """The kind and the shades that the values with one label share on all lanes.
 
-    If `first_shade` is given, the values color their lanes, a boolean with the shades from that index on.
+    If `free_shades` is given, the values color their lanes with those shades.
     """
 
-    def __init__(self, group: Sequence[TrackedVariable], nodes: Sequence[str], first_shade: int | None = None) -> None:
-        colors_lane = first_shade is not None
+    def __init__(self, group: Sequence[TrackedVariable], nodes: Sequence[str], free_shades: Sequence[int] = ()) -> None:
         values = [value for row in zip(*(tracked.history for tracked in group), strict=True) for value in row]
-        self.kind: ValueKind = "enum" if colors_lane else _kind_of(values, nodes)
+        self.kind: ValueKind = "enum" if free_shades else _kind_of(values, nodes)
         elements = [element for value in values for element in _elements(value)]
         self.cell_fields = _distinguishing_fields(elements)
         self._nodes = nodes_like(elements, nodes) if self.kind == "node_set" else []
-        keys = ["False", "True"] if colors_lane and isinstance(values[0], bool) else []
-        self._shades = {key: shade for shade, key in enumerate(dict.fromkeys(keys), first_shade or 0)}
-        if colors_lane and not keys:
+        self._shades: dict[str, int] = {}
+        if free_shades and isinstance(values[0], bool):
+            self._shades = dict(zip(("False", "True"), cycle(free_shades)))
+        elif free_shades:
             initial = sorted(format_value(tracked.history[0]) for tracked in group)
-            self._shades = _member_shades(map(format_value, values), max(initial, key=initial.count))
-        self.shade_count = len(self._shades)
+            self._shades = _member_shades(map(format_value, values), max(initial, key=initial.count), free_shades)
+        cells = (cell for value in values if self.kind == "sequence" for cell in self._cells(value, ()))
+        # Cells take the shades in reverse order.
+        self.used_shades = {*self._shades.values(), *(SHADE_COUNT - 1 - cell.shade % SHADE_COUNT for cell in cells)}
 
     def lane_value(self, tracked: TrackedVariable, row: int, deciding: Sequence[StatePath]) -> LaneValue:
         """Return the value of `tracked` in `row`, blaming the parts that the `deciding` paths name."""
@@ -117,14 +126,14 @@ def _cell_shade(text: str) -> int:
     return int(number) if number else crc32(text.encode(errors="replace"))
 
 
-def _member_shades(members: Iterable[str], initial: str) -> dict[str, int]:
+def _member_shades(members: Iterable[str], initial: str, free: Sequence[int]) -> dict[str, int]:
     """Return the shade of each enum member. It depends on the name, not on the order in which a trace shows the
     members, unless an earlier member has the same shade. Traces do not record the order of declaration."""
-    shades = {initial: 0}
+    shades = {initial: free[0]}
     for member in members:
         if member not in shades:
             start = crc32(member.encode(errors="replace")) % len(MEMBER_SHADES)
-            choices = MEMBER_SHADES[start:] + MEMBER_SHADES[:start]
+            choices = [shade for shade in MEMBER_SHADES[start:] + MEMBER_SHADES[:start] if shade in free]
             shades[member] = next((shade for shade in choices if shade not in shades.values()), choices[0])
     return shades
 

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import re
-from collections import Counter
-
 from quorate.data.trace import Data, StatePath, Trace
-from quorate_reports.diagrams.sequence.tracked_variables import TrackedVariable, is_same_key, messages_in, record_fields
+from quorate_reports.diagrams.sequence.tracked_variables import is_same_key, messages_in, record_fields
 from quorate_reports.text.values import format_value
 
 LAST_WRITE = "last write of a deciding value"
@@ -30,27 +27,6 @@ def last_writes(trace: Trace) -> dict[int, list[StatePath]]:
         for number in changes[-count:]:
             writes.setdefault(number, []).append(path)
     return writes
-
-
-def is_likely_source(tracked: TrackedVariable, trace: Trace, writes: dict[int, list[StatePath]]) -> bool:
-    """Return True if earlier steps gave a value the contents that one of the `writes` adds to a deciding cell.
-
-    A trace does not record what a step reads, so equal contents are the only evidence of a copy.
-    """
-    for number, paths in writes.items():
-        held = _added_words(tracked.history[0], tracked.history[number - 1])
-        before, after = trace.steps[number - 1].state, trace.steps[number].state
-        written = (_added_words(cell_value(before, path), cell_value(after, path)) for path in paths)
-        if any(words and words <= held for words in written):
-            return True
-    return False
-
-
-def _added_words(before: Data, after: Data) -> set[str]:
-    """Return the names and numbers that a value gains. Booleans and None are too often equal by chance."""
-    texts = ("" if value is ABSENT else format_value(value) for value in (before, after))
-    old, new = (Counter(re.findall(r"-?\w+", text)) for text in texts)
-    return set(new - old) - {"True", "False", "None"}
 
 
 def _is_container(value: Data) -> bool:

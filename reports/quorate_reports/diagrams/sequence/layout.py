@@ -254,7 +254,7 @@ class _LayoutPass:
         is_last = number == len(self.diagram.rows) - 1
         top = max(self.free) if is_last else y - HALF_LINE
         for lane, values in enumerate(self.diagram.rows[number].lane_values):
-            shown = [value for value in values if is_last or value.is_changed]
+            shown = [value for value in values if is_last or value.is_changed or value.is_input]
             if shown:
                 self._put(lane, state_label(shown, self.diagram.lanes[lane].name, self.widths[lane]), top)
 

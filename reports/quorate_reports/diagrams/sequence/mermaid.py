@@ -115,6 +115,8 @@ class _MermaidWriter:
         yield from self._value_notes(number)
         if row.is_new:
             yield f"Note over {self._note_lanes(row)}: {NEW_STEP_LABEL}"
+        if row.remark:
+            yield f"Note over {self._note_lanes(row)}: {escape_mermaid(row.remark)}"
         if row.is_last_write:
             yield f"Note over {self._note_lanes(row)}: {LAST_WRITE}"
         for milestone in row.milestones:

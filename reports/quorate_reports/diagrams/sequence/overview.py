@@ -131,7 +131,7 @@ def _deciding_members(diagram: SequenceDiagram, number: int) -> set[tuple[str, s
 def _importance(diagram: SequenceDiagram, number: int) -> int:
     """Rate the state after a step: by its marks, then by whether it changes a variable that decides the verdict."""
     row = diagram.rows[number]
-    if row.milestones or row.is_last_write or row.is_new:
+    if row.milestones or row.is_last_write or row.is_new or row.remark:
         return 8
     deciding = {value.variable for values in diagram.rows[-1].lane_values for value in values if value.is_blamed}
     changed = [value for values in row.lane_values for value in values if value.is_changed]

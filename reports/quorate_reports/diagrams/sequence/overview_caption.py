@@ -6,12 +6,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby, pairwise, product
 from typing import NamedTuple
 
+from quorate.data.nouns import name_words
 from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram
 from quorate_reports.diagrams.sequence.lane_values import LaneValue
 
 MAX_LINES = 5
 MAX_EVENTS_PER_LINE = 6
 MAX_VALUE_CHARS = 30
+FAULT_WORDS = frozenset({"crash", "crashes", "restart", "restarts", "reboot"})
+"""The words by which a model's own action names a fault."""
 
 
 class Phrase(NamedTuple):
@@ -47,18 +50,22 @@ class Captions:
         """Describe one of the steps `numbers`. A delivery is implied if one of them has sent the message."""
         diagram = self._diagram
         row = diagram.rows[number]
-        arrow = next((arrow for arrow in diagram.incoming_arrows.get(number, ()) if arrow.status != "read"), None)
-        is_cause = row.is_new or row.is_last_write or row.failure is not None or number in self._contradicted
+        arrows = diagram.incoming_arrows.get(number, ())
+        arrow = next((arrow for arrow in arrows if arrow.status not in ("read", "lost")), None)
+        lost = [arrow.tag for arrow in arrows if arrow.status == "lost"]
+        is_fault = row.failure is not None or not FAULT_WORDS.isdisjoint(name_words(row.action))
+        is_cause = row.is_new or row.is_last_write or is_fault or bool(row.remark) or number in self._contradicted
         if arrow is None:
             names = " ".join(diagram.lanes[lane].name for lane in row.partners)
-            yield Phrase(f"{row.action} to {names}" if names else row.short_call, is_cause)
-        elif arrow.status == "lost":
-            yield Phrase(f"{arrow.tag} is lost", is_kept=True)
+            # A loss is told by its message. Any other step that empties a link is the reason for the loss.
+            if row.failure != "loss" or not lost:
+                yield Phrase(f"{row.action} to {names}" if names else row.short_call, is_cause or bool(lost))
         elif arrow.status == "again" or (arrow.is_delayed and arrow.start and arrow.start < numbers[0]):
             again = " again" if arrow.status == "again" else ""
             yield Phrase(f"gets {arrow.tag} of step {arrow.start or 0}{again}", is_cause)
         else:
             yield Phrase(f"gets {arrow.tag}", is_cause, is_implied=number != numbers[-1] and not is_cause)
+        yield from (Phrase(f"{tag} is lost", is_kept=True) for tag in lost)
         if (value := self._contradicted.get(number)) is not None:
             yield Phrase(f"sets {value.variable} to {value.text} in step {number}", is_kept=True)
         if arrow is not None and row.lane is not None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import chain
+from math import inf
 
 from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram
 from quorate_reports.diagrams.sequence.labels import outlined, sequence_cell, sequence_cells, value_label
@@ -24,6 +25,13 @@ class ValueGrid:
     def __init__(self, diagram: SequenceDiagram, lanes: Sequence[int], steps: Sequence[int], width: float) -> None:
         self._width = width
         self._values = {(step, lane): _values_so_far(diagram, step, lane) for step in steps for lane in lanes}
+        self._inputs = {
+            value.variable
+            for row in diagram.rows
+            for lane in lanes
+            for value in row.lane_values[lane]
+            if value.is_input
+        }
         self._by_variable: dict[str, list[LaneValue]] = {}
         for value in chain(*(values.values() for values in self._values.values())):
             self._by_variable.setdefault(value.variable, []).append(value)
@@ -46,11 +54,12 @@ class ValueGrid:
 
     def _choose_variables(self, spare_lines: int) -> list[str]:
         def is_essential(value: LaneValue) -> bool:
-            return value.is_blamed or value.is_edited or value.kind == "enum"
+            return value.is_blamed or value.is_edited or value.variable in self._inputs or value.kind == "enum"
 
         chosen = [name for name, values in self._by_variable.items() if any(map(is_essential, values))]
         lines = max(MIN_SPARE_LINES, spare_lines, self._line_count(chosen))
-        for name in self._by_variable:
+        ranks = {name: min(value.cause_rank for value in values) for name, values in self._by_variable.items()}
+        for name in sorted(ranks, key=ranks.__getitem__):
             if name not in chosen and self._line_count([*chosen, name]) <= lines:
                 chosen.append(name)
         return chosen
@@ -106,10 +115,13 @@ def _padded(block: ShapeBlock) -> ShapeBlock:
 
 
 def _values_so_far(diagram: SequenceDiagram, number: int, lane: int) -> dict[str, LaneValue]:
-    """Return a lane's values after a step, except those that have always been blank."""
+    """Return a lane's values after a step, except those that have always been blank and cause nothing."""
     histories = zip(*(row.lane_values[lane] for row in diagram.rows[: number + 1]), strict=True)
     return {
         history[-1].variable: history[-1]
         for history in histories
-        if history[-1].is_blamed or history[-1].is_edited or any(value.is_changed for value in history)
+        if history[-1].is_blamed
+        or history[-1].is_edited
+        or history[-1].cause_rank < inf
+        or any(value.is_changed for value in history)
     }

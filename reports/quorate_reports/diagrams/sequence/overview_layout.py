@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import accumulate, chain
 
 from quorate_reports.diagrams.sequence.diagram_data import MessageArrow, SequenceDiagram
-from quorate_reports.diagrams.sequence.labels import message_label, milestone_label, new_step_mark
+from quorate_reports.diagrams.sequence.labels import message_label, milestone_label, new_step_mark, remark_label
 from quorate_reports.diagrams.sequence.overview import MAX_STEPS_WITHOUT_OVERVIEW, OverviewPanel, build_overview
 from quorate_reports.diagrams.sequence.overview_grid import ValueGrid
 from quorate_reports.diagrams.sequence.shapes import Rect, Shape, ShapeBlock, Stroke, flow, framed, paragraph, stack
@@ -68,6 +68,8 @@ def _shown_lanes(diagram: SequenceDiagram, panels: Sequence[OverviewPanel]) -> l
         for lane, values in enumerate(diagram.rows[panel.last].lane_values)
         if any(value.is_blamed or value.is_edited for value in values)
     }
+    inputs = (enumerate(row.lane_values) for row in diagram.rows)
+    marked |= {lane for lane, values in chain(*inputs) if any(value.is_input for value in values)}
     if len(lanes) <= MAX_UNFILTERED_LANES or not marked:
         return lanes
     variables = {number: lane.variable.variable for number, lane in enumerate(diagram.lanes) if lane.variable}
@@ -125,13 +127,15 @@ def _heading(diagram: SequenceDiagram, panel: OverviewPanel) -> ShapeBlock:
 
 
 def _story(diagram: SequenceDiagram, panel: OverviewPanel) -> Iterator[ShapeBlock]:
-    """Yield a panel's messages, its caption and its milestones."""
+    """Yield a panel's messages, its caption, its remarks and its milestones."""
     yield from (_message_box(diagram, panel, arrow) for arrow in panel.messages)
     steps = f"step {panel.last}" if panel.first == panel.last else f"steps {panel.first} to {panel.last}"
     repeats = diagram.returns and panel.first > (diagram.loop or 0)
     yield paragraph(f"↻ {steps}, in the loop" if repeats else steps, INNER_WIDTH, "new bad" if repeats else "soft")
     yield from (paragraph(line, INNER_WIDTH) for line in panel.caption)
     for row in diagram.rows[panel.first : panel.last + 1]:
+        if row.remark:
+            yield remark_label(f"step {row.label}, {row.action}: {row.remark}", INNER_WIDTH)
         yield from (milestone_label(text, INNER_WIDTH) for text in row.milestones)
     if diagram.loop == panel.last and not diagram.returns:
         yield paragraph("↻ the run stays here forever", INNER_WIDTH, "new bad")

@@ -19,9 +19,9 @@ from quorate_reports.diagrams.sequence.text_values import (
 )
 from quorate_reports.diagrams.text_spans import TextSpan, change_spans, variable_spans
 from quorate_reports.text.columns import text_width
-from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, TextPage
-from quorate_reports.text.steps import NEW_STEP_LABEL
-from quorate_reports.text.styled import Segment, StyledText
+from quorate_reports.text.console import BAD, BOLD, DIM, GOOD, WARN, TextPage
+from quorate_reports.text.steps import NEW_STEP_LABEL, REMARK_MARK
+from quorate_reports.text.styled import NAME_PATTERN, Segment, StyledText
 from quorate_reports.text.trace import write_divergence, write_explanation, write_framed_trace
 from quorate_reports.text.view import StateView
 
@@ -147,8 +147,12 @@ class _TextDiagramWriter:
             x = self.lane_xs[lane] + 2
             is_marked = value.is_blamed or value.is_last_write
             style = (GOOD if self.diagram.is_witness else BAD) if is_marked else "" if value.is_changed else DIM
-            pieces = split_at_width(text, max(MIN_VALUE_WIDTH, self.page.width - x))
-            placements += [(min(x, self.page.width - text_width(pieces[0])), piece, style) for piece in pieces]
+            # A name that does not fit moves the value to the left.
+            longest = max(text_width(name) for name in NAME_PATTERN.findall(text or " "))
+            width = max(MIN_VALUE_WIDTH, self.page.width - x, min(longest, self.page.width - NUMBER_WIDTH))
+            pieces = [line.plain for line in StyledText.of(text).wrap(width)]
+            left = min(x, self.page.width - max(map(text_width, pieces)))
+            placements += [(left, piece, style) for piece in pieces]
         return placements
 
     def _note_lines(self, number: int, row: DiagramRow) -> Iterator[list[Segment]]:
@@ -174,6 +178,8 @@ class _TextDiagramWriter:
         notes += [StyledText.of((f"◆ {text}", BOLD)) for text in row.milestones]
         if row.is_new:
             notes.append(StyledText.of((NEW_STEP_LABEL, BOLD)))
+        if row.remark:
+            notes.append(StyledText.of((f"{REMARK_MARK} {row.remark}", WARN)))
         if row.fails:
             notes += [StyledText.of((reason, BAD)) for reason in self.diagram.reasons[:1]]
         for note in notes:

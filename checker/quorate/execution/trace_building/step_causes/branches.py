@@ -23,6 +23,7 @@ from quorate.language.actions import StepDisabled
 from quorate.language.code_analysis.call_graph import tree_nodes
 from quorate.language.model import Model
 from quorate.language.source.parse_cache import parse_file
+from quorate.language.state import State
 from quorate.language.types import ModelFault, NodeValue
 
 EXITS = (ast.Return, ast.Pass, ast.Continue)
@@ -118,20 +119,42 @@ def _fact_line(fact: Reason) -> str:
     return fact.in_short() if re.search(r"(?<![\w.])(\w+) == \1(?![\w.[(])", line) else line
 
 
+def other_branches(replay: StepReplay) -> Iterator[tuple[int, State]]:
+    """Yield the index of each visit to an `if`, with the step's successor if it took the other branch there."""
+    for index, (statement, _, _) in enumerate(replay.visits):
+        if isinstance(statement, ast.If):
+            diverted = _diverted(replay, index, statement, bool(_truth(statement.test, replay.scope_at(index))))
+            if diverted is not None and diverted.error is None:
+                yield index, replay.model._interpreter.make_state(diverted.view._working)
+
+
+def branch_facts(replay: StepReplay, index: int) -> list[Reason]:
+    """Return the true conditions that decided a visit to an `if`, unless it dispatches on a message's type."""
+    branch = replay.visits[index].statement
+    assert isinstance(branch, ast.If)
+    facts = _facts(replay, index, branch.test, bool(_truth(branch.test, replay.scope_at(index))), in_full=True)
+    return [] if any("isinstance(" in fact.text for fact in facts) else facts
+
+
 def _other_branch_has_effect(replay: StepReplay, index: int, branch: ast.If, outcome: bool) -> bool:
-    """Repeat a step with the opposite outcome of one `if`, and return True if it then changes the state or fails."""
+    """Return True if a step changes the state or fails with the opposite outcome of one `if`."""
+    diverted = _diverted(replay, index, branch, outcome)
+    if diverted is not None and diverted.error is None:
+        return replay.model._interpreter.make_state(diverted.view._working) != replay.before
+    # A condition such as `key in table` protects the statement that fails without it.
+    return diverted is not None and isinstance(diverted.error, ModelFault | LookupError)
+
+
+def _diverted(replay: StepReplay, index: int, branch: ast.If, outcome: bool) -> StepReplay | None:
+    """Repeat a step with the opposite outcome of one `if`. Return None if that leads to no statement."""
     tree = parse_file(replay.visits[index].frame.f_code.co_filename).tree
     other = branch.orelse if outcome else branch.body
     target = other[0] if other else _statement_after(branch, tree)
     # Without its condition, the code may never return.
     with StepBudget():
         if target is not None:
-            diverted = StepReplay(replay.model, replay.action, replay.arguments, replay.before, jump=(index, target))
-            if diverted.error is None:
-                return replay.model._interpreter.make_state(diverted.view._working) != replay.before
-            # A condition such as `key in table` protects the statement that fails without it.
-            return isinstance(diverted.error, ModelFault | LookupError)
-    return False
+            return StepReplay(replay.model, replay.action, replay.arguments, replay.before, jump=(index, target))
+    return None
 
 
 def _statement_after(statement: ast.AST, tree: ast.AST) -> ast.stmt | None:
