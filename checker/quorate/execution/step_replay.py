@@ -5,11 +5,12 @@ from __future__ import annotations
 import ast
 import functools
 import warnings
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from types import FrameType
 from typing import Any, NamedTuple
 
+from quorate.execution.explanation.causes.cells import TypedCell, variable_cell
 from quorate.execution.state_accesses import Access, recording_accesses
 from quorate.host.step_polling import call_traced
 from quorate.language.actions import Action
@@ -87,6 +88,16 @@ class StepReplay:
         for (statement, _, start), end in zip(self.visits, ends, strict=False):
             if isinstance(statement, ast.Assign | ast.AugAssign | ast.Expr) and guard_of(statement) is None:
                 yield self.accesses[start:end]
+
+    def cells(self, accesses: Iterable[Access]) -> list[TypedCell]:
+        """Return the scalars, sets and sequences that some accesses reach, with their values before the step."""
+        paths = dict.fromkeys(accesses)
+        # The access to an entry follows one to its map.
+        innermost = paths.keys() - {path[:-1] for path in paths}
+        kinds = self.model._meta.variables
+        names = dict.fromkeys(path[0] for path in paths if not isinstance(kinds[path[0]], NetworkType))
+        cells = (cell for name in names for cell in variable_cell(name, kinds[name], self.before[name]).leaves())
+        return [cell for cell in cells if any(cell.keys[: len(path)] == path[: len(cell.keys)] for path in innermost)]
 
     def _run(self, body: Callable[..., None] | None) -> None:
         try:

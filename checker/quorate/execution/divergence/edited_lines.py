@@ -15,7 +15,7 @@ import re
 import sys
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import groupby
+from itertools import chain
 from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any
@@ -90,14 +90,8 @@ def find_edit(
     written = [[(ran, number) for ran, number in side if not ran.is_generated] for side in differing]
     removed, added = (_most_telling(side, reads, at_end=at_end) for side in written)
     functions = tuple(ran.function.name for ran, _ in (*removed, *added))
-    quoted = []
-    omitted = set()
-    for side, kept in zip(written, (removed, added), strict=True):
-        shown = {(ran.path, number) for ran, number in kept}
-        for is_shown, group in groupby(dict.fromkeys((ran.path, number) for ran, number in side), shown.__contains__):
-            places = [(*place, kept is removed) for place in group]
-            quoted += places if is_shown else places[:1]
-            omitted.update(() if is_shown else places[:1])
+    quoted = [(ran.path, number, side is written[0]) for side in written for ran, number in side]
+    omitted = {(ran.path, number) for ran, number in chain(*written)} - {(ran.path, n) for ran, n in (*removed, *added)}
     spans = [Span(ran.path, number, 0, number, 0) for ran, number in added]
 
     old_code, new_code = ([(ran.path, ran.node) for ran in side] for side in (old, new))
@@ -121,16 +115,12 @@ def find_edit(
     # A deletion leaves no line to point at, only its function.
     entered = [ran for ran in new if not ran.is_generated and (ran.function.name in functions or not old)]
     spans += [name_span(ran.function, ran.path) for ran in entered]
-    lines = tuple(
-        EditedLine(
-            Path(path).name,
-            number,
-            OMITTED_LINES if (path, number, is_old) in omitted else _line_text(path, number),
-            is_old,
-        )
-        for path, number, is_old in dict.fromkeys(quoted)
-    )
-    return SourceEdit(lines, next(iter(spans), None), functions)
+    lines: list[EditedLine] = []
+    for path, number, is_removed in dict.fromkeys(quoted):
+        text = OMITTED_LINES if (path, number) in omitted else _line_text(path, number)
+        if text != OMITTED_LINES or not lines or (lines[-1].text, lines[-1].is_removed) != (text, is_removed):
+            lines.append(EditedLine(Path(path).name, number, text, is_removed))
+    return SourceEdit(tuple(lines), next(iter(spans), None), functions)
 
 
 def last_call_of_generated_code(run: Callable[[], object]) -> Span | None:

@@ -11,7 +11,6 @@ from quorate.data.trace import RECIPIENT_FIELDS, Data, StatePath
 from quorate.execution.explanation.explain_step import Attempt, attempt_step
 from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.step_replay import StepReplay
-from quorate.execution.trace_building.step_causes.step_inputs import accessed_cells
 from quorate.language.actions import Action
 from quorate.language.model import Model
 from quorate.language.state import State, Transition, value_to_data
@@ -61,10 +60,8 @@ class VersionedStep:
 
     def cells(self) -> list[StatePath]:
         """Return the cells that the step's code accesses."""
-        if self.action is None or not self._choices:
-            return []
-        replay = StepReplay(self.model, self.action, *self._choices[0])
-        return [cell.path for cell in accessed_cells(replay, replay.accesses)]
+        replay = StepReplay(self.model, self.action, *self._choices[0]) if self.action and self._choices else None
+        return [cell.path for cell in replay.cells(replay.accesses)] if replay else []
 
     def run(self) -> None:
         """Run the step's code again, for a tracer."""

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from math import inf
 
-from quorate.data.trace import BlockedStep, SequencePosition, StatePath, StepCause, Trace
+from quorate.data.trace import BlockedStep, SequencePosition, StatePath, Trace
 from quorate_reports.diagrams.palette import SHADE_COUNT
 from quorate_reports.diagrams.sequence.actor_lanes import actor_variables
 from quorate_reports.diagrams.sequence.lane_roles import constant_roles
@@ -48,7 +48,6 @@ class LaneState:
     def __init__(self, trace: Trace, view: StateView, owners: Mapping[str, int]) -> None:
         trace = _with_causes(trace)
         self._trace, self._view, self._owners = trace, view, owners
-        self._cause_ranks: dict[StatePath, float] = {}
         self._actor_variables = actor_variables(trace)
         self._nodes = [node for node in trace.lanes if node in owners]
         # The values of pinned expressions are listed in every row's note instead.
@@ -109,7 +108,7 @@ class LaneState:
         self, tracked: TrackedVariable, style: ValueStyle, row: int, deciding: Sequence[StatePath]
     ) -> LaneValue:
         """Return a lane's value. A step invariant also reads the state before, so its deciding values show both."""
-        inputs = [path for cause in _prominent_causes(self._trace) if cause.step == row for path in cause.cells]
+        inputs = [path for number, path in _prominent_inputs(self._trace) if number == row]
         value = style.lane_value(tracked, row, deciding)
         value = replace(value, cause_rank=self._cause_rank(tracked), is_input=bool(tracked.deciding_parts(inputs)))
         divergence = None if tracked.variable in self._trace.history else self._trace.divergence
@@ -269,10 +268,7 @@ class LaneState:
         return tracked.ever_changes or self._decides(tracked) or self._cause_rank(tracked) < inf
 
     def _cause_rank(self, tracked: TrackedVariable) -> float:
-        if tracked.path not in self._cause_ranks:
-            ranks = (rank for rank, cause in enumerate(self._trace.causes) if tracked.deciding_parts(cause.cells))
-            self._cause_ranks[tracked.path] = next(ranks, inf)
-        return self._cause_ranks[tracked.path]
+        return next((rank for rank, cause in enumerate(self._trace.causes) if tracked.deciding_parts(cause.cells)), inf)
 
     def _decides(self, tracked: TrackedVariable) -> bool:
         return bool(tracked.deciding_parts(self._trace.decided_by))
@@ -385,11 +381,10 @@ def _changes(group: Sequence[TrackedVariable]) -> bool:
     return any(tracked.ever_changes for tracked in group)
 
 
-def _prominent_causes(trace: Trace) -> list[StepCause]:
-    """Return the causes with a remark, and the reads of the edit."""
-    return [
-        cause for rank, cause in enumerate(trace.causes) if cause.remark or (not rank and trace.is_new_step(cause.step))
-    ]
+def _prominent_inputs(trace: Trace) -> list[tuple[int, StatePath]]:
+    """Return the cells that the edit reads, and those of the remarks, each after its step."""
+    edit = [cause for cause in trace.causes[:1] if trace.is_new_step(cause.step)]
+    return [(cause.step, path) for cause in trace.causes if cause.remark or cause in edit for path in cause.cells]
 
 
 def _is_counterpart(tracked: TrackedVariable, other: TrackedVariable) -> bool:
@@ -417,7 +412,7 @@ def _with_causes(trace: Trace) -> Trace:
         cells = () if closest is None else closest.cells
         blamed = cells if closest is not None and _blocks_last_state(closest, trace) else ()
     names = [name for name in dict.fromkeys(path[0] for path in cells) if name not in trace.history]
-    inputs = dict.fromkeys(path[0] for cause in _prominent_causes(trace) for path in cause.cells)
+    inputs = dict.fromkeys(path[0] for _, path in _prominent_inputs(trace))
     drawn = {*names[:MAX_CAUSE_VARIABLES], *(trace.diagram_variables or trace.reads), *trace.history}
     names[MAX_CAUSE_VARIABLES:] = [name for name in inputs if name not in drawn][:MAX_CAUSE_VARIABLES]
     trace = replace(trace, decided_by=(*blamed, *trace.decided_by))

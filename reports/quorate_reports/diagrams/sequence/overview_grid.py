@@ -25,13 +25,8 @@ class ValueGrid:
     def __init__(self, diagram: SequenceDiagram, lanes: Sequence[int], steps: Sequence[int], width: float) -> None:
         self._width = width
         self._values = {(step, lane): _values_so_far(diagram, step, lane) for step in steps for lane in lanes}
-        self._inputs = {
-            value.variable
-            for row in diagram.rows
-            for lane in lanes
-            for value in row.lane_values[lane]
-            if value.is_input
-        }
+        values_in_run = (value for row in diagram.rows for lane in lanes for value in row.lane_values[lane])
+        self._inputs = {value.variable for value in values_in_run if value.is_input}
         self._by_variable: dict[str, list[LaneValue]] = {}
         for value in chain(*(values.values() for values in self._values.values())):
             self._by_variable.setdefault(value.variable, []).append(value)
@@ -120,8 +115,5 @@ def _values_so_far(diagram: SequenceDiagram, number: int, lane: int) -> dict[str
     return {
         history[-1].variable: history[-1]
         for history in histories
-        if history[-1].is_blamed
-        or history[-1].is_edited
-        or history[-1].cause_rank < inf
-        or any(value.is_changed for value in history)
+        if history[-1].is_blamed or history[-1].is_edited or any(v.is_changed or v.cause_rank < inf for v in history)
     }

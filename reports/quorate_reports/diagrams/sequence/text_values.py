@@ -14,7 +14,7 @@ Placement = tuple[int, str, str]
 
 
 def drawn_values(diagram: SequenceDiagram, number: int) -> Iterator[tuple[int, str, LaneValue]]:
-    """Yield (lane, text, value) for the values that a row changes or has as an input, or for all values in the last row.
+    """Yield (lane, text, value) for the values that a row changes or depends on, or for all in the last row.
 
     The first row has none unless it is also the last, because its note lists the entire initial state.
     """

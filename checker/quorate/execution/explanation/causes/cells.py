@@ -64,6 +64,11 @@ class TypedCell(NamedTuple):
             for key, item in zip(keys, value._items, strict=True):
                 yield TypedCell(self.side, (*self.keys, key), (*self.column, ""), value._type.parts[-1], item)
 
+    def leaves(self) -> list[TypedCell]:
+        """Return the innermost components outside of sequences, or the cell itself if it has none."""
+        children = () if isinstance(self.value, SeqValue) else self.children()
+        return [leaf for child in children for leaf in child.leaves()] or [self]
+
     def walk(self) -> Iterator[TypedCell]:
         """Yield all components, innermost first, and then this cell."""
         for child in self.children():

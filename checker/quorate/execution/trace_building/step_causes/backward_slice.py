@@ -14,27 +14,26 @@ from collections import deque
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import cache
+from itertools import islice
 from typing import Any
 
-from quorate.data.trace import StatePath, StepCause, Trace
+from quorate.data.trace import SKIPS, StatePath, StepCause, Trace
 from quorate.execution.explanation.causes.alternatives import ValuePool
 from quorate.execution.explanation.causes.cells import TypedCell, edits_toward, variable_cell
 from quorate.execution.explanation.causes.line_budget import LineBudget, LinesExhausted
-from quorate.execution.explanation.causes.value_lines import cell_content, cell_name, cells_along
+from quorate.execution.explanation.causes.value_lines import cell_content, cell_name
 from quorate.execution.expressions.expression_values import show_value
 from quorate.execution.native_run import Execution
 from quorate.execution.step_replay import StepReplay
 from quorate.execution.trace_building.step_causes.branches import branch_facts, facts_text, other_branches
-from quorate.execution.trace_building.step_causes.step_inputs import accessed_cells, other_results
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.model import Model
 from quorate.language.state import State
 from quorate.language.types import NetworkType
 
-MAX_USES = 60
+MAX_USES, MAX_EDITS_PER_CELL = 60, 6
 MAX_LINES, MAX_LINES_PER_STEP = 60_000, 5_000
-MAX_REMARKS = 3
-MAX_REMARK_CHARS = 240
+MAX_REMARKS, MAX_VALUE_CHARS = 3, 80
 
 
 class BackwardSlice:
@@ -45,51 +44,47 @@ class BackwardSlice:
         self._kinds = model._meta.variables
         self._roots = list(dict.fromkeys((*trace.decided_by, *(path for step in trace.blocked for path in step.cells))))
         self._lines = LineBudget(MAX_LINES, MAX_LINES_PER_STEP)
-        pool = ValuePool(self._variable(state, name) for state in run.states for name in self._kinds)
+        self._pool = ValuePool(self._variable(state, name) for state in run.states for name in self._kinds)
         self._replay = cache(lambda number: StepReplay.of_step(model, run.states[number - 1], run.steps[number - 1]))
-        self._other_results = cache(lambda replay, cell: list(other_results(replay, cell, pool, self._lines)))
+        self._other_results = cache(lambda replay, cell: list(self._vary(replay, cell)))
         self._other_branches = cache(lambda replay: list(other_branches(replay)))
 
     def causes(self) -> tuple[StepCause, ...]:
         """Return the steps with a remark, and then the others, each group nearest to the violation first."""
         last = len(self._run.steps)
-        # A step invariant also reads the state before the last step.
-        moments = (last, last - 1) if self._trace.kind == "step_invariant" else (last,)
-        uses = deque((path, moment, True) for moment in moments for path in self._roots)
+        # A use is a cell after a step, and its distance from the violation. The source of a remark counts as nearer.
+        uses = deque((path, last, 0) for path in self._roots)
         visited: set[tuple[StatePath, int]] = set()
-        remarks: dict[int, StepCause] = {}
+        remarks: dict[str, tuple[int, StepCause]] = {}
         writes: list[StepCause] = []
         while uses and len(visited) < MAX_USES and self._lines.remaining > 0:
             abort_if_overdue()
-            path, moment, is_direct = uses.popleft()
+            path, moment, distance = uses.popleft()
             if (path, moment) in visited:
                 continue
             visited.add((path, moment))
             write = self._last_change(path, moment)
-            stale = (self._remark(number, path) for number in range(max(write, 1), moment + 1))
-            if len(remarks) < MAX_REMARKS and (cause := next(filter(None, stale), None)):
-                remarks.setdefault(cause.step, cause)
-                uses += ((cell, cause.step - 1, False) for cell in cause.cells)
+            stale = (cause for number in range(max(write, 1), moment + 1) for cause in self._remarks(number, path))
+            if path[0] not in remarks and (cause := next(stale, None)):
+                # Most runs skip some write by design, but few use an old value.
+                rank = distance if cause.remark.startswith(SKIPS) else -MAX_USES
+                remarks[path[0]] = rank, cause
+                uses.extendleft((cell, cause.step - 1, rank + 1) for cell in cause.cells if cell != path)
             if write and (replay := self._replay(write)) is not None:
-                cells = accessed_cells(replay, replay.accesses)
-                inputs = [cell.path for cell in cells if self._alternatives(write, cell, path)]
-                uses += ((cell, write - 1, False) for cell in inputs)
-                uses += ((message, write - 1, is_direct) for message in self._received(replay))
+                inputs = [cell.path for cell in replay.cells(replay.accesses) if self._alternatives(write, cell, path)]
+                uses += ((cell, write - 1, distance + 1) for cell in inputs)
+                uses += ((message, write - 1, distance) for message in self._received(replay))
                 # Far from the violation, a constant is mostly configuration.
-                shown = [cell for cell in inputs if is_direct or self._last_change(cell, last)]
+                shown = [cell for cell in inputs if distance == 0 or self._last_change(cell, last)]
                 writes += [StepCause(write, tuple(shown))] if shown else []
-        return tuple(dict.fromkeys((*remarks.values(), *writes)))
+        nearest = [cause for _, cause in sorted(remarks.values(), key=lambda entry: entry[0])]
+        return tuple(dict.fromkeys((*nearest[:MAX_REMARKS], *writes)))
 
     def _variable(self, state: State, name: str) -> TypedCell:
         return variable_cell(name, self._kinds[name], state[name])
 
     def _content(self, state: State, path: StatePath) -> Any:
         return cell_content(self._variable(state, path[0]), path)
-
-    def _cell(self, state: State, path: StatePath) -> TypedCell:
-        """Return the cell at a path, or the set or sequence that lacks it as a component."""
-        *_, cell = cells_along(self._variable(state, path[0]), path)
-        return cell
 
     def _last_change(self, path: StatePath, moment: int) -> int:
         """Return the last step up to `moment` that changed a cell, or 0."""
@@ -103,64 +98,62 @@ class BackwardSlice:
         message = show_value(replay.arguments[replay.action.arg_names[0]])
         return [(name, message) for name, kind in self._kinds.items() if isinstance(kind, NetworkType)]
 
+    def _vary(self, replay: StepReplay, cell: TypedCell) -> Iterator[State | None]:
+        """Yield the successor of a step for a few other values of one cell, or None for one that disables the step."""
+        interpreter, name = self._model._interpreter, cell.path[0]
+        edits = (edit for part in reversed(list(cell.walk())) for edit in self._pool.single_edits(part))
+        for edit in islice(edits, MAX_EDITS_PER_CELL):
+            # Model code may raise anything in an unreachable state.
+            with suppress(Exception, LinesExhausted):
+                before = interpreter.make_state({**replay.before, name: edit.apply(replay.before[name])})
+                step = self._lines.call(interpreter.run_action, replay.action, replay.arguments, before)
+                if step is None or step.state is not None:
+                    yield None if step is None else step.state
+
     def _alternatives(self, number: int, source: TypedCell, path: StatePath) -> list[State | None]:
         """Return the results of a step for other values of `source`, except those with the run's value at `path`."""
         content = self._content(self._run.states[number], path)
         results = self._other_results(self._replay(number), source)
         return [state for state in results if state is None or self._content(state, path) != content]
 
-    def _remark(self, number: int, path: StatePath) -> StepCause | None:
-        """Explain how a step skips a write of a cell, keeps its value or restores an old one, if it does."""
+    def _remarks(self, number: int, path: StatePath) -> Iterator[StepCause]:
+        """Explain how a step keeps the value of a cell, restores an old one or skips a write, if it does."""
         replay = self._replay(number)
-        is_shown = path[0] not in self._trace.hidden and not isinstance(self._kinds[path[0]], NetworkType)
-        if replay is None or replay.error is not None or not is_shown:
-            return None
+        is_hidden = path[0] in self._trace.hidden or isinstance(self._kinds[path[0]], NetworkType)
         *earlier, before, after = (self._content(state, path) for state in self._run.states[: number + 1])
-        if after != before and after not in earlier:
-            return None
-        causes = (
-            *self._old_values(number, replay, path),
-            *self._skips(number, replay, path if after == before else ()),
-        )
-        return next((cause for cause in causes if len(cause.remark) <= MAX_REMARK_CHARS), None)
-
-    def _old_values(self, number: int, replay: StepReplay, path: StatePath) -> Iterator[StepCause]:
-        """Yield the inputs of a step's assignments that are older than the value that it keeps or overwrites."""
-        old, new = (self._cell(state, path) for state in self._run.states[number - 1 : number + 1])
-        target = min(old, new, key=lambda cell: len(cell.path)).path
-        old, new = (self._cell(state, target) for state in self._run.states[number - 1 : number + 1])
-        for source in accessed_cells(replay, (access for part in replay.data_accesses() for access in part)):
+        if replay is None or replay.error is not None or is_hidden or after not in (*earlier, before):
+            return
+        # An element of a sequence comes and goes with the sequence.
+        leaves = self._variable(self._run.states[number], path[0]).leaves()
+        cell = next((leaf for leaf in leaves if leaf.path == path[: len(leaf.path)]), None)
+        if cell is None or len(value := show_value(cell.value)) > MAX_VALUE_CHARS:
+            return
+        for source in replay.cells(access for part in replay.data_accesses() for access in part):
             since = self._last_change(source.path, number - 1)
-            is_same_cell = source.path[: len(path)] == path[: len(source.path)]
-            if is_same_cell or source.path[0] in self._trace.hidden or since >= self._last_change(path, number - 1):
-                continue
-            if any(self._averts(number, target, state) for state in self._alternatives(number, source, path) if state):
-                name, value = cell_name(new), show_value(new.value)
-                effect = f"leaves {name} at {value}" if old.value == new.value else f"sets {name} to {value}"
+            is_older = since < self._last_change(path, number - 1) and source.path[0] not in self._trace.hidden
+            others = self._alternatives(number, source, path) if is_older and source.path != cell.path else []
+            if any(self._averts(number, cell, state) for state in others if state is not None):
+                effect = f"leaves {cell_name(cell)} at" if before == after else f"sets {cell_name(cell)} to"
                 age = f"since step {since}" if since else "from the start"
-                remark = f"{effect} because {cell_name(source)} = {show_value(source.value)} ({age})"
+                remark = f"{effect} {value} because {cell_name(source)} = {show_value(source.value)} ({age})"
                 yield StepCause(number, (source.path,), remark)
-
-    def _skips(self, number: int, replay: StepReplay, path: StatePath) -> Iterator[StepCause]:
-        """Yield the conditions of a step whose other branch would have changed a cell."""
-        after = self._run.states[number]
-        for index, state in self._other_branches(replay) if path else ():
-            if self._content(state, path) == self._content(after, path):
-                continue
-            target = min(self._cell(state, path).path, self._cell(after, path).path, key=len)
-            facts = branch_facts(replay, index) if self._averts(number, target, state) else []
+        for index, state in self._other_branches(replay) if before == after else ():
+            is_cause = self._content(state, path) != after and self._averts(number, cell, state)
+            facts = branch_facts(replay, index) if is_cause else []
             if condition := facts_text(facts):
-                cell = self._cell(state, target)
-                remark = f"skips {cell_name(cell)} = {show_value(cell.value)} because {condition}"
-                yield StepCause(number, (target, *(place for fact in facts for place in fact.places())), remark)
+                remark = (
+                    f"{SKIPS} {cell_name(cell)} = {show_value(self._content(state, cell.path))} because {condition}"
+                )
+                yield StepCause(number, (cell.path, *(place for fact in facts for place in fact.places())), remark)
 
-    def _averts(self, number: int, path: StatePath, other: State) -> bool:
+    def _averts(self, number: int, cell: TypedCell, other: State) -> bool:
         """Give a cell its value in `other` after a step. Return True if the run then stops or ends differently."""
         variables = dict(self._run.states[number])
-        # Model code may raise anything in an unreachable state.
+        if (value := self._content(other, cell.path)) is ...:
+            return False
         with suppress(Exception, LinesExhausted):
-            for edit in edits_toward(self._cell(self._run.states[number], path), self._cell(other, path).value):
-                variables[path[0]] = edit.apply(variables[path[0]])
+            for edit in edits_toward(cell, value):
+                variables[cell.path[0]] = edit.apply(variables[cell.path[0]])
             state = self._model._interpreter.make_state(variables)
             for step in self._run.steps[number:]:
                 steps = self._lines.call(list, self._model._interpreter.transitions(state, only=step.action))

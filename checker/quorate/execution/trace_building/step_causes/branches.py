@@ -48,7 +48,7 @@ def why_no_effect(replay: StepReplay) -> str:
                 exits = bool(taken) and isinstance(taken[-1], EXITS)
                 if not exits and (outcome or not all(isinstance(part, ast.If) for part in orelse)):
                     break
-                if _other_branch_has_effect(replay, index, statement, outcome):
+                if _other_branch_has_effect(replay, index, statement):
                     facts[:0] = _facts(replay, index, test, outcome, in_full=True)
                 if exits:
                     break
@@ -122,10 +122,9 @@ def _fact_line(fact: Reason) -> str:
 def other_branches(replay: StepReplay) -> Iterator[tuple[int, State]]:
     """Yield the index of each visit to an `if`, with the step's successor if it took the other branch there."""
     for index, (statement, _, _) in enumerate(replay.visits):
-        if isinstance(statement, ast.If):
-            diverted = _diverted(replay, index, statement, bool(_truth(statement.test, replay.scope_at(index))))
-            if diverted is not None and diverted.error is None:
-                yield index, replay.model._interpreter.make_state(diverted.view._working)
+        diverted = _diverted(replay, index, statement) if isinstance(statement, ast.If) else None
+        if diverted is not None and diverted.error is None:
+            yield index, replay.model._interpreter.make_state(diverted.view._working)
 
 
 def branch_facts(replay: StepReplay, index: int) -> list[Reason]:
@@ -136,19 +135,19 @@ def branch_facts(replay: StepReplay, index: int) -> list[Reason]:
     return [] if any("isinstance(" in fact.text for fact in facts) else facts
 
 
-def _other_branch_has_effect(replay: StepReplay, index: int, branch: ast.If, outcome: bool) -> bool:
+def _other_branch_has_effect(replay: StepReplay, index: int, branch: ast.If) -> bool:
     """Return True if a step changes the state or fails with the opposite outcome of one `if`."""
-    diverted = _diverted(replay, index, branch, outcome)
+    diverted = _diverted(replay, index, branch)
     if diverted is not None and diverted.error is None:
         return replay.model._interpreter.make_state(diverted.view._working) != replay.before
     # A condition such as `key in table` protects the statement that fails without it.
     return diverted is not None and isinstance(diverted.error, ModelFault | LookupError)
 
 
-def _diverted(replay: StepReplay, index: int, branch: ast.If, outcome: bool) -> StepReplay | None:
+def _diverted(replay: StepReplay, index: int, branch: ast.If) -> StepReplay | None:
     """Repeat a step with the opposite outcome of one `if`. Return None if that leads to no statement."""
     tree = parse_file(replay.visits[index].frame.f_code.co_filename).tree
-    other = branch.orelse if outcome else branch.body
+    other = branch.orelse if _truth(branch.test, replay.scope_at(index)) else branch.body
     target = other[0] if other else _statement_after(branch, tree)
     # Without its condition, the code may never return.
     with StepBudget():
