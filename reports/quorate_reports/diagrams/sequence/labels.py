@@ -83,10 +83,13 @@ def shade_class(value: LaneValue | Cell) -> str:
     return f"shade{value.shade % SHADE_COUNT}"
 
 
-def state_label(values: Iterable[LaneValue], lane_name: str, width: float) -> ShapeBlock:
-    """Return the values of one lane side by side, with the enum that colors the lane first."""
-    ordered = sorted(values, key=lambda value: value.kind != "enum")
-    return flow((_marked_label(value, lane_name, width) for value in ordered), min(width, MAX_STATE_WIDTH))
+def state_label(values: Iterable[LaneValue], inputs: Sequence[LaneValue], lane_name: str, width: float) -> ShapeBlock:
+    """Return the values of one lane, with the enum that colors the lane first, and then a step's unchanged `inputs`."""
+    labels = [
+        _marked_label(value, lane_name, width) for value in sorted(values, key=lambda value: value.kind != "enum")
+    ]
+    given = [paragraph("given", width, "soft"), *(value_label(value, lane_name, width) for value in inputs)]
+    return stack((flow(part, min(width, MAX_STATE_WIDTH)) for part in (labels, given if inputs else []) if part), 3)
 
 
 def _marked_label(value: LaneValue, lane_name: str, width: float) -> ShapeBlock:

@@ -254,9 +254,10 @@ class _LayoutPass:
         is_last = number == len(self.diagram.rows) - 1
         top = max(self.free) if is_last else y - HALF_LINE
         for lane, values in enumerate(self.diagram.rows[number].lane_values):
-            shown = [value for value in values if is_last or value.is_changed or value.is_input]
-            if shown:
-                self._put(lane, state_label(shown, self.diagram.lanes[lane].name, self.widths[lane]), top)
+            shown = [value for value in values if is_last or value.is_changed]
+            inputs = [value for value in values if value.is_input and value not in shown]
+            if shown or inputs:
+                self._put(lane, state_label(shown, inputs, self.diagram.lanes[lane].name, self.widths[lane]), top)
 
     def _place_arrival(self, index: int, top: float = 0) -> float:
         """Place the label of a message that reaches a lane, and return the height of the line below the label."""

@@ -60,6 +60,8 @@ class Captions:
             # A loss is told by its message. Any other step that empties a link is the reason for the loss.
             if row.failure != "loss" or not lost:
                 yield Phrase(f"{row.action} to {names}" if names else row.short_call, is_cause or bool(lost))
+        elif arrow.status == "ignored" and not row.remark:
+            yield Phrase(f"ignores {arrow.tag} {arrow.cause}".rstrip(), is_cause or bool(arrow.cause))
         elif arrow.status == "again" or (arrow.is_delayed and arrow.start and arrow.start < numbers[0]):
             again = " again" if arrow.status == "again" else ""
             yield Phrase(f"gets {arrow.tag} of step {arrow.start or 0}{again}", is_cause)

@@ -14,14 +14,14 @@ Placement = tuple[int, str, str]
 
 
 def drawn_values(diagram: SequenceDiagram, number: int) -> Iterator[tuple[int, str, LaneValue]]:
-    """Yield (lane, text, value) for the values that a row changes or depends on, or for all in the last row.
+    """Yield (lane, text, value) for the values that change in a row, or for all values in the last row.
 
     The first row has none unless it is also the last, because its note lists the entire initial state.
     """
     is_last = number == len(diagram.rows) - 1
     for lane, values in enumerate(diagram.rows[number].lane_values):
         for value in values:
-            if is_last or value.is_input or (value.is_changed and number):
+            if is_last or (value.is_changed and number):
                 is_named = diagram.lanes[lane].variable is not None
                 yield lane, _value_text(value, blame_mark(diagram), is_named=is_named), value
 
