@@ -7,7 +7,7 @@ import pytest
 
 from quorate import Int, Model, check, invariant
 from quorate.data.errors import LoadError
-from quorate.data.trace import Fault, StepData, Trace
+from quorate.data.trace import Fault, StepCause, StepData, Trace
 from quorate.execution.explanation.property_read_set import with_property_info
 from quorate.execution.trace_files.trace_file import trace_from_data, trace_to_json
 from quorate_models.paxos import IgnoresVotes
@@ -69,20 +69,12 @@ def test_each_type_has_its_form():
     assert [name for name, value in values.items() if value.is_changed] == ["log"]
 
 
-@pytest.mark.parametrize(
-    ("log", "applied", "is_drawn"),
-    [
-        ([0, 1, 1], [0, 0, 1], True),
-        ([[], [entry(1), entry(2)], []], [[], [], [entry(1)]], True),
-        ([0, 6, 6], [0, 0, 6], False),
-        ([0, 2, 2], [0, 0, 1], False),
-        ([0, 0, 1], [0, 0, 1], False),
-        ([False, True, True], [False, False, True], False),
-    ],
-)
-def test_a_full_lane_prefers_the_source_of_a_deciding_value(log, applied, is_drawn):
-    histories = {"a": [5, 6, 6]} | {name: [3, 4, 4] for name in "bcd"} | {"log": log, "applied": applied}
-    trace = trace_of(histories, reads=("applied",), decided_by=(("applied", "s1"),))
+@pytest.mark.parametrize("log", [[0, 1, 1], [0, 0, 0], [[], [entry(1), entry(2)], []], [False, True, True]])
+@pytest.mark.parametrize("is_drawn", [True, False])
+def test_a_full_lane_prefers_the_source_of_a_deciding_value(log, is_drawn):
+    histories = {"a": [False, True, True]} | {name: [3, 4, 4] for name in "bcd"} | {"log": log, "applied": [0, 0, 1]}
+    causes = (StepCause(2, (("log", "s1"),)),) if is_drawn else ()
+    trace = trace_of(histories, reads=("applied",), decided_by=(("applied", "s1"),), causes=causes)
     assert list(final_values(trace)) == ["a", "b", "c", "log" if is_drawn else "d", "applied"]
 
 

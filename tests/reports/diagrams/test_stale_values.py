@@ -113,7 +113,7 @@ def test_a_skipped_write_is_named_with_its_condition_in_the_text_and_the_overvie
     # The overview has at least five panels.
     longer = replace(trace, steps=(*trace.steps, *trace.steps[-1:] * 3))
     panels = overview_panels(build_diagram(longer), max_short=0)
-    assert skip in " ".join(shape.text for panel in panels for shape in panel.shapes if isinstance(shape, Text))
+    assert skip in " ".join(shape.content for panel in panels for shape in panel.shapes if isinstance(shape, Text))
     assert trace_from_data(json.loads(trace_to_json(trace))).causes == trace.causes
 
 

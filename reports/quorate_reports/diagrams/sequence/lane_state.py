@@ -110,7 +110,8 @@ class LaneState:
         """Return a lane's value. A step invariant also reads the state before, so its deciding values show both."""
         inputs = [path for number, path in _prominent_inputs(self._trace) if number == row]
         value = style.lane_value(tracked, row, deciding)
-        value = replace(value, cause_rank=self._cause_rank(tracked), is_input=bool(tracked.deciding_parts(inputs)))
+        is_input = bool(tracked.deciding_parts(inputs)) and not any(map(tracked.changes_at, range(row + 1)))
+        value = replace(value, cause_rank=self._cause_rank(tracked), is_input=is_input)
         divergence = None if tracked.variable in self._trace.history else self._trace.divergence
         if divergence is not None and self._trace.is_new_step(row):
             # The cells are those of the one step that the summary names.

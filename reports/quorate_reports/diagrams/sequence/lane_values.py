@@ -57,7 +57,7 @@ class LaneValue:
     cause_rank: float = inf
     """The position of the first of the trace's causes that reads the value, in any step."""
     is_input: bool = False
-    """True if the row's step is new or has a remark, and the value decides what it does."""
+    """True if the row's step is new or has a remark, and depends on the value, which has not changed yet."""
     is_index: bool = False
     """True if the violated condition indexes a sequence by the value."""
     pointers: tuple[float, ...] = ()

@@ -109,11 +109,19 @@ def _padded(block: ShapeBlock) -> ShapeBlock:
     return ShapeBlock(block.width + 6, max(block.height, 19) + 4, tuple(block.at(3, 2 + max(0, 19 - block.height) / 2)))
 
 
+def _is_unchanged_cause(history: Sequence[LaneValue]) -> bool:
+    is_constant = not any(value.is_changed for value in history)
+    return any(value.is_input for value in history) or (is_constant and history[0].cause_rank < inf)
+
+
 def _values_so_far(diagram: SequenceDiagram, number: int, lane: int) -> dict[str, LaneValue]:
     """Return a lane's values after a step, except those that have always been blank and cause nothing."""
-    histories = zip(*(row.lane_values[lane] for row in diagram.rows[: number + 1]), strict=True)
+    histories = zip(*(row.lane_values[lane] for row in diagram.rows), strict=True)
     return {
-        history[-1].variable: history[-1]
+        history[number].variable: history[number]
         for history in histories
-        if history[-1].is_blamed or history[-1].is_edited or any(v.is_changed or v.cause_rank < inf for v in history)
+        if history[number].is_blamed
+        or history[number].is_edited
+        or _is_unchanged_cause(history)
+        or any(value.is_changed for value in history[: number + 1])
     }

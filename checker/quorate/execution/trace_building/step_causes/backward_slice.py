@@ -47,7 +47,7 @@ class BackwardSlice:
         self._pool = ValuePool(self._variable(state, name) for state in run.states for name in self._kinds)
         self._replay = cache(lambda number: StepReplay.of_step(model, run.states[number - 1], run.steps[number - 1]))
         self._other_results = cache(lambda replay, cell: list(self._vary(replay, cell)))
-        self._other_branches = cache(lambda replay: list(other_branches(replay)))
+        self._other_branches = cache(lambda number: list(other_branches(self._replay(number), run.states[number])))
 
     def causes(self) -> tuple[StepCause, ...]:
         """Return the steps with a remark, and then the others, each group nearest to the violation first."""
@@ -128,23 +128,37 @@ class BackwardSlice:
         cell = next((leaf for leaf in leaves if leaf.path == path[: len(leaf.path)]), None)
         if cell is None or len(value := show_value(cell.value)) > MAX_VALUE_CHARS:
             return
-        for source in replay.cells(access for part in replay.data_accesses() for access in part):
+        for source, is_in_write in self._assigned_from(replay, cell):
             since = self._last_change(source.path, number - 1)
-            is_older = since < self._last_change(path, number - 1) and source.path[0] not in self._trace.hidden
-            others = self._alternatives(number, source, path) if is_older and source.path != cell.path else []
+            # A value that a step only computes with, such as a term to compare, is seldom stale.
+            is_copied = source.value == cell.value and type(source.value) is type(cell.value)
+            is_peer = source.column == cell.column
+            is_taken = (is_copied and not is_peer) if before == after else (is_copied or (is_in_write and not is_peer))
+            is_old = is_taken and since < self._last_change(path, number - 1)
+            others = self._alternatives(number, source, path) if is_old else []
             if any(self._averts(number, cell, state) for state in others if state is not None):
                 effect = f"leaves {cell_name(cell)} at" if before == after else f"sets {cell_name(cell)} to"
                 age = f"since step {since}" if since else "from the start"
                 remark = f"{effect} {value} because {cell_name(source)} = {show_value(source.value)} ({age})"
                 yield StepCause(number, (source.path,), remark)
-        for index, state in self._other_branches(replay) if before == after else ():
+        for index, state in self._other_branches(number) if before == after else ():
             is_cause = self._content(state, path) != after and self._averts(number, cell, state)
             facts = branch_facts(replay, index) if is_cause else []
-            if condition := facts_text(facts):
+            places = [place for fact in facts for place in fact.places()]
+            # A test such as `m.term > term` is there to prevent the return to an earlier value.
+            is_protective = cell.path in places and self._content(state, path) in earlier
+            if not is_protective and (condition := facts_text(facts)):
                 remark = (
                     f"{SKIPS} {cell_name(cell)} = {show_value(self._content(state, cell.path))} because {condition}"
                 )
-                yield StepCause(number, (cell.path, *(place for fact in facts for place in fact.places())), remark)
+                yield StepCause(number, (cell.path, *places), remark)
+
+    def _assigned_from(self, replay: StepReplay, target: TypedCell) -> Iterator[tuple[TypedCell, bool]]:
+        """Yield the other visible cells that a step reads outside its conditions, and whether with `target`."""
+        for cells in map(replay.cells, replay.data_accesses()):
+            paths = [cell.path for cell in cells]
+            others = (cell for cell in cells if cell.path != target.path and cell.path[0] not in self._trace.hidden)
+            yield from ((cell, target.path in paths) for cell in others)
 
     def _averts(self, number: int, cell: TypedCell, other: State) -> bool:
         """Give a cell its value in `other` after a step. Return True if the run then stops or ends differently."""

@@ -119,8 +119,12 @@ def _fact_line(fact: Reason) -> str:
     return fact.in_short() if re.search(r"(?<![\w.])(\w+) == \1(?![\w.[(])", line) else line
 
 
-def other_branches(replay: StepReplay) -> Iterator[tuple[int, State]]:
+def other_branches(replay: StepReplay, after: State) -> Iterator[tuple[int, State]]:
     """Yield the index of each visit to an `if`, with the step's successor if it took the other branch there."""
+    # If the body alone does not give the actual successor, a difference need not be due to a branch.
+    plain = StepReplay(replay.model, replay.action, replay.arguments, replay.before, stop_at=len(replay.visits))
+    if replay.model._interpreter.make_state(plain.view._working) != after:
+        return
     for index, (statement, _, _) in enumerate(replay.visits):
         diverted = _diverted(replay, index, statement) if isinstance(statement, ast.If) else None
         if diverted is not None and diverted.error is None:
