@@ -28,7 +28,7 @@ from quorate.execution.step_replay import StepReplay
 from quorate.execution.trace_building.step_causes.branches import branch_facts, facts_text, other_branches
 from quorate.host.interrupt import abort_if_overdue
 from quorate.language.model import Model
-from quorate.language.state import State
+from quorate.language.state import State, Transition
 from quorate.language.types import NetworkType
 
 MAX_USES, MAX_EDITS_PER_CELL = 60, 6
@@ -47,7 +47,7 @@ class BackwardSlice:
         self._pool = ValuePool(self._variable(state, name) for state in run.states for name in self._kinds)
         self._replay = cache(lambda number: StepReplay.of_step(model, run.states[number - 1], run.steps[number - 1]))
         self._other_results = cache(lambda replay, cell: list(self._vary(replay, cell)))
-        self._other_branches = cache(lambda number: list(other_branches(self._replay(number), run.states[number])))
+        self._other_branches = cache(lambda replay, number: list(other_branches(replay, run.states[number])))
 
     def causes(self) -> tuple[StepCause, ...]:
         """Return the steps with a remark, and then the others, each group nearest to the violation first."""
@@ -141,7 +141,7 @@ class BackwardSlice:
                 age = f"since step {since}" if since else "from the start"
                 remark = f"{effect} {value} because {cell_name(source)} = {show_value(source.value)} ({age})"
                 yield StepCause(number, (source.path,), remark)
-        for index, state in self._other_branches(number) if before == after else ():
+        for index, state in self._other_branches(replay, number) if before == after else ():
             is_cause = self._content(state, path) != after and self._averts(number, cell, state)
             facts = branch_facts(replay, index) if is_cause else []
             places = [place for fact in facts for place in fact.places()]
@@ -170,7 +170,9 @@ class BackwardSlice:
                 variables[cell.path[0]] = edit.apply(variables[cell.path[0]])
             state = self._model._interpreter.make_state(variables)
             for step in self._run.steps[number:]:
-                steps = self._lines.call(list, self._model._interpreter.transitions(state, only=step.action))
+                steps = self._lines.call(
+                    list[Transition], self._model._interpreter.transitions(state, only=step.action)
+                )
                 same = next((other for other in steps if other.arguments == step.arguments), None)
                 if same is None or same.state is None:
                     # A bound or an error says nothing about the violation.
