@@ -147,6 +147,26 @@ def test_a_skipped_write_that_would_not_avert_the_violation_gets_no_remark():
     assert remarks(trace) == {}
 
 
+class Tally(Model):
+    votes = Int(0, 2, init=0)
+    is_decided = Bool(init=False)
+
+    @action
+    def count(self):
+        require(not self.is_decided)
+        self.votes += 1
+        if self.votes == 2:
+            self.is_decided = True
+
+    @invariant
+    def undecided(self):
+        return not self.is_decided
+
+
+def test_a_write_that_the_next_step_makes_anyway_gets_no_remark():
+    assert remarks(counterexample(Tally)) == {}
+
+
 class LongEdit(Disk):
     expected = violates("kept")
 

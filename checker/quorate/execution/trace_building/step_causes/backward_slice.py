@@ -64,7 +64,9 @@ class BackwardSlice:
                 continue
             visited.add((path, moment))
             write = self._last_change(path, moment)
-            stale = (cause for number in range(max(write, 1), moment + 1) for cause in self._remarks(number, path))
+            stale = (
+                cause for number in range(max(write, 1), moment + 1) for cause in self._remarks(number, path, moment)
+            )
             if path[0] not in remarks and (cause := next(stale, None)):
                 # Most runs skip some write by design, but few use an old value.
                 rank = distance if cause.remark.startswith(SKIPS) else -MAX_USES
@@ -116,7 +118,7 @@ class BackwardSlice:
         results = self._other_results(self._replay(number), source)
         return [state for state in results if state is None or self._content(state, path) != content]
 
-    def _remarks(self, number: int, path: StatePath) -> Iterator[StepCause]:
+    def _remarks(self, number: int, path: StatePath, moment: int) -> Iterator[StepCause]:
         """Explain how a step keeps the value of a cell, restores an old one or skips a write, if it does."""
         replay = self._replay(number)
         is_hidden = path[0] in self._trace.hidden or isinstance(self._kinds[path[0]], NetworkType)
@@ -142,7 +144,9 @@ class BackwardSlice:
                 remark = f"{effect} {value} because {cell_name(source)} = {show_value(source.value)} ({age})"
                 yield StepCause(number, (source.path,), remark)
         for index, state in self._other_branches(replay, number) if before == after else ():
-            is_cause = self._content(state, path) != after and self._averts(number, cell, state)
+            # A write that the next reader of the cell makes anyway, as at a quorum's last vote, was only early.
+            actual = (self._content(other, path) for other in self._run.states[moment : moment + 2])
+            is_cause = self._content(state, path) not in actual and self._averts(number, cell, state)
             facts = branch_facts(replay, index) if is_cause else []
             places = [place for fact in facts for place in fact.places()]
             # A test such as `m.term > term` is there to prevent the return to an earlier value.
