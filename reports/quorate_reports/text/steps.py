@@ -197,7 +197,7 @@ def _trace_lines(trace: Trace, view: StateView) -> Iterator[TraceLine]:
         placeholder = NO_CHANGE if step.state == trace.steps[number - 1].state else NO_VISIBLE_CHANGE
         values = values or (() if step.title else (placeholder,))
         values += (REDELIVERY,) if number in repeated else ()
-        if step.ignored_because and not trace.remark(number).endswith(step.ignored_because):
+        if step.ignored_because:
             values += (f"ignored because {printable(step.ignored_because)}",)
         yield TraceLine(label, format_step(step), values, step.milestones, remark=trace.remark(number))
     failing = trace.failing()

@@ -45,6 +45,7 @@ class BackwardSlice:
         self._roots = list(dict.fromkeys((*trace.decided_by, *(path for step in trace.blocked for path in step.cells))))
         self._lines = LineBudget(MAX_LINES, MAX_LINES_PER_STEP)
         self._pool = ValuePool(self._variable(state, name) for state in run.states for name in self._kinds)
+        self._history = cache(lambda path: [self._content(state, path) for state in run.states])
         self._replay = cache(lambda number: StepReplay.of_step(model, run.states[number - 1], run.steps[number - 1]))
         self._other_results = cache(lambda replay, cell: list(self._vary(replay, cell)))
         self._other_branches = cache(lambda replay, number: list(other_branches(replay, run.states[number])))
@@ -90,9 +91,8 @@ class BackwardSlice:
 
     def _last_change(self, path: StatePath, moment: int) -> int:
         """Return the last step up to `moment` that changed a cell, or 0."""
-        content = self._content(self._run.states[moment], path)
-        numbers = range(moment, 0, -1)
-        return next((number for number in numbers if self._content(self._run.states[number - 1], path) != content), 0)
+        history = self._history(path)
+        return next((number for number in range(moment, 0, -1) if history[number - 1] != history[moment]), 0)
 
     def _received(self, replay: StepReplay) -> list[StatePath]:
         if replay.action.message is None:
@@ -122,7 +122,7 @@ class BackwardSlice:
         """Explain how a step keeps the value of a cell, restores an old one or skips a write, if it does."""
         replay = self._replay(number)
         is_hidden = path[0] in self._trace.hidden or isinstance(self._kinds[path[0]], NetworkType)
-        *earlier, before, after = (self._content(state, path) for state in self._run.states[: number + 1])
+        *earlier, before, after = self._history(path)[: number + 1]
         if replay is None or replay.error is not None or is_hidden or after not in (*earlier, before):
             return
         # An element of a sequence comes and goes with the sequence.
@@ -145,7 +145,7 @@ class BackwardSlice:
                 yield StepCause(number, (source.path,), remark)
         for index, state in self._other_branches(replay, number) if before == after else ():
             # A write that the next reader of the cell makes anyway, as at a quorum's last vote, was only early.
-            actual = (self._content(other, path) for other in self._run.states[moment : moment + 2])
+            actual = self._history(path)[moment : moment + 2]
             is_cause = self._content(state, path) not in actual and self._averts(number, cell, state)
             facts = branch_facts(replay, index) if is_cause else []
             places = [place for fact in facts for place in fact.places()]
