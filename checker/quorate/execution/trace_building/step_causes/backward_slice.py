@@ -53,6 +53,7 @@ class BackwardSlice:
     def causes(self) -> tuple[StepCause, ...]:
         """Return the steps with a remark, and then the others, each group nearest to the violation first."""
         last = len(self._run.steps)
+        networks = [name for name, kind in self._kinds.items() if isinstance(kind, NetworkType)]
         # A use is a cell after a step, and its distance from the violation. The source of a remark counts as nearer.
         uses = deque((path, last, 0) for path in self._roots)
         visited: set[tuple[StatePath, int]] = set()
@@ -76,7 +77,8 @@ class BackwardSlice:
             if write and (replay := self._replay(write)) is not None:
                 inputs = [cell.path for cell in replay.cells(replay.accesses) if self._alternatives(write, cell, path)]
                 uses += ((cell, write - 1, distance + 1) for cell in inputs)
-                uses += ((message, write - 1, distance) for message in self._received(replay))
+                received = [replay.arguments[replay.action.arg_names[0]]] if replay.action.message is not None else []
+                uses += (((name, show_value(item)), write - 1, distance) for item in received for name in networks)
                 # Far from the violation, a constant is mostly configuration.
                 shown = [cell for cell in inputs if distance == 0 or self._last_change(cell, last)]
                 writes += [StepCause(write, tuple(shown))] if shown else []
@@ -93,12 +95,6 @@ class BackwardSlice:
         """Return the last step up to `moment` that changed a cell, or 0."""
         history = self._history(path)
         return next((number for number in range(moment, 0, -1) if history[number - 1] != history[moment]), 0)
-
-    def _received(self, replay: StepReplay) -> list[StatePath]:
-        if replay.action.message is None:
-            return []
-        message = show_value(replay.arguments[replay.action.arg_names[0]])
-        return [(name, message) for name, kind in self._kinds.items() if isinstance(kind, NetworkType)]
 
     def _vary(self, replay: StepReplay, cell: TypedCell) -> Iterator[State | None]:
         """Yield the successor of a step for a few other values of one cell, or None for one that disables the step."""
