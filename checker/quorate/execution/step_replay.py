@@ -58,7 +58,7 @@ class StepReplay:
         self.arguments = arguments
         self.before = before
         self.visits: list[StatementVisit] = []
-        self.error: Exception | None = None
+        self.error: BaseException | None = None
         self._stop_at = stop_at
         self._jump = jump
         self._current: dict[FrameType, ast.stmt] = {}
@@ -82,6 +82,11 @@ class StepReplay:
         frame = stopped.visits[index].frame
         return {**frame.f_globals, **frame.f_locals}
 
+    def state_at(self, index: int) -> State:
+        """Return the state just before a visit, or after the last one."""
+        stopped = StepReplay(self.model, self.action, self.arguments, self.before, index)
+        return self.model._interpreter.make_state(stopped.view._working)
+
     def data_accesses(self) -> Iterator[list[Access]]:
         """Yield the accesses of each assignment or call, as opposed to those of guards, tests and loop headers."""
         ends = [*(visit.access_count for visit in self.visits[1:]), len(self.accesses)]
@@ -104,7 +109,7 @@ class StepReplay:
             call_traced(self._on_call, self.model._interpreter.call, self.action, self.view, self.arguments, body)
         except _ReplayStopped:
             pass
-        except Exception as error:  # noqa: BLE001 - model code may raise anything
+        except (Exception, SystemExit) as error:  # noqa: BLE001 - model code may raise anything
             self.error = error
 
     def _on_call(self, frame: FrameType, event: str, argument: Any) -> Any:

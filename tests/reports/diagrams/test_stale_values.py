@@ -16,6 +16,7 @@ from quorate import (
     Model,
     Network,
     Node,
+    Option,
     Seq,
     action,
     check,
@@ -315,3 +316,63 @@ def test_the_terminal_diagram_breaks_no_name(width):
     page = TextPage.in_memory(width)
     write_sequence(page, build_diagram(counterexample(Colors)))
     assert set(re.findall(r"\brepl\w*", page.text())) == {"replicated_entries"}
+
+
+class Unfinished(Model):
+    """A base class whose step must set `value` to 2."""
+
+    value = Option(Int(0, 3), init=1)
+    offer = Option(Int(0, 3), init=None)
+    term = Int(0, 3, init=0)
+    is_done = Bool(init=False)
+
+    @action
+    def step(self):
+        require(not self.is_done)
+        self.body()
+        self.is_done = True
+
+    def catch_up(self):
+        self.term = 2
+        return self.is_done
+
+    @invariant
+    def is_set(self):
+        return not self.is_done or self.value == 2
+
+
+class Binds(Unfinished):
+    def body(self):
+        if (term := self.term) > 2:
+            self.value = term
+
+
+class WritesInItsTest(Unfinished):
+    def body(self):
+        if self.catch_up():
+            self.value = self.term
+
+
+class RollsBack(Unfinished):
+    def body(self):
+        self.value = 2
+        if self.term == 0:
+            self.value = 1
+
+
+class GuardsAgainstNone(Unfinished):
+    def body(self):
+        if self.offer is not None:
+            self.value = self.offer
+
+
+class Exits(Unfinished):
+    def body(self):
+        if self.term > 2:
+            raise SystemExit
+
+
+@pytest.mark.never_sampled
+@pytest.mark.parametrize("model", [Binds, WritesInItsTest, RollsBack, GuardsAgainstNone, Exits])
+def test_a_forced_branch_neither_invents_a_write_nor_ends_the_process(model):
+    assert not any(cause.remark.startswith("skips") for cause in counterexample(model).causes)

@@ -102,7 +102,7 @@ class BackwardSlice:
         edits = (edit for part in reversed(list(cell.walk())) for edit in self._pool.single_edits(part))
         for edit in islice(edits, MAX_EDITS_PER_CELL):
             # Model code may raise anything in an unreachable state.
-            with suppress(Exception, LinesExhausted):
+            with suppress(Exception, SystemExit, LinesExhausted):
                 before = interpreter.make_state({**replay.before, name: edit.apply(replay.before[name])})
                 step = self._lines.call(interpreter.run_action, replay.action, replay.arguments, before)
                 if step is None or step.state is not None:
@@ -142,11 +142,16 @@ class BackwardSlice:
         for index, state in self._other_branches(replay, number) if before == after else ():
             # A write that the next reader of the cell makes anyway, as at a quorum's last vote, was only early.
             actual = self._history(path)[moment : moment + 2]
-            is_cause = self._content(state, path) not in actual and self._averts(number, cell, state)
+            skipped = self._content(state, path)
+            # The step may have made the write before the branch, which then undid it.
+            is_skipped = skipped not in actual and skipped != self._content(replay.state_at(index), path)
+            is_cause = is_skipped and self._averts(number, cell, state)
             facts = branch_facts(replay, index) if is_cause else []
             places = [place for fact in facts for place in fact.places()]
             # A test such as `m.term > term` is there to prevent the return to an earlier value.
-            is_protective = cell.path in places and self._content(state, path) in earlier
+            is_protective = cell.path in places and skipped in earlier
+            # Likewise, `if pending is not None` is there to prevent a copy of None.
+            is_protective |= skipped is None and any(self._content(replay.before, place) is None for place in places)
             if not is_protective and (condition := facts_text(facts)):
                 remark = (
                     f"{SKIPS} {cell_name(cell)} = {show_value(self._content(state, cell.path))} because {condition}"
@@ -165,7 +170,7 @@ class BackwardSlice:
         variables = dict(self._run.states[number])
         if (value := self._content(other, cell.path)) is ...:
             return False
-        with suppress(Exception, LinesExhausted):
+        with suppress(Exception, SystemExit, LinesExhausted):
             for edit in edits_toward(cell, value):
                 variables[cell.path[0]] = edit.apply(variables[cell.path[0]])
             state = self._model._interpreter.make_state(variables)

@@ -31,6 +31,9 @@ MAX_CONDITIONS = 3
 MAX_CONDITION_CHARS = 200
 PURE_CALLS = frozenset({"len", "min", "max", "sum", "any", "all", "sorted", "get", "values", "items", "count"})
 
+MAX_DIVERSIONS, MAX_DIVERTED_VISITS = 24, 200
+"""Each diversion replays the whole step, so only a short step gets any."""
+
 
 def why_no_effect(replay: StepReplay) -> str:
     """Return the conditions that made a step exit early or skip a branch with an effect, or "" if none did."""
@@ -120,15 +123,21 @@ def _fact_line(fact: Reason) -> str:
 
 
 def other_branches(replay: StepReplay, after: State) -> Iterator[tuple[int, State]]:
-    """Yield the index of each visit to an `if`, with the step's successor if it took the other branch there."""
+    """Yield the index of some visits to an `if`, with the step's successor if it took the other branch there."""
     # If the body alone does not give the actual successor, a difference need not be due to a branch.
-    plain = StepReplay(replay.model, replay.action, replay.arguments, replay.before, stop_at=len(replay.visits))
-    if replay.model._interpreter.make_state(plain.view._working) != after:
+    if len(replay.visits) > MAX_DIVERTED_VISITS or replay.state_at(len(replay.visits)) != after:
         return
-    for index, (statement, _, _) in enumerate(replay.visits):
-        diverted = _diverted(replay, index, statement) if isinstance(statement, ast.If) else None
+    branches = ((index, visit.statement) for index, visit in enumerate(replay.visits))
+    for index, branch in [(index, node) for index, node in branches if isinstance(node, ast.If)][:MAX_DIVERSIONS]:
+        diverted = None if _has_effect(replay, index, branch.test) else _diverted(replay, index, branch)
         if diverted is not None and diverted.error is None:
             yield index, replay.model._interpreter.make_state(diverted.view._working)
+
+
+def _has_effect(replay: StepReplay, index: int, test: ast.expr) -> bool:
+    """Return True if a condition binds a name or writes the state. A diverted replay would skip that too."""
+    kinds = set(map(type, ast.walk(test)))
+    return ast.NamedExpr in kinds or (ast.Call in kinds and replay.state_at(index) != replay.state_at(index + 1))
 
 
 def branch_facts(replay: StepReplay, index: int) -> list[Reason]:
