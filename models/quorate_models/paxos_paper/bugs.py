@@ -110,7 +110,7 @@ class PromisesBeforeSaving(with_faults(PaxosPaper, crash={"Acceptor": 1})):  # t
 
     def on_prepare(self, m, a):
         """An acceptor that is up responds first (violates 2.5)."""
-        require(a not in self.down)
+        require(a not in self.down)  # pyright: ignore[reportAttributeAccessIssue]
         if m.number > self.promised[a]:
             self.promised[a] = m.number
             self.network.send(self.Promise(a, m.src, m.number, self.accepted[a]))

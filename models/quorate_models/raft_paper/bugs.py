@@ -162,7 +162,7 @@ class VotesBeforeSaving(with_faults(RaftPaper, crash=1)):  # type: ignore[misc]
     def on_request_vote(self, m):
         """A server that is up responds first (violates Figure 2, persistent state)."""
         i = m.dst
-        require(i not in self.down)
+        require(i not in self.down)  # pyright: ignore[reportAttributeAccessIssue]
         self.update_term(i, m.term)
         granted = m.term == self.current_term[i] and self.voted_for[i] in (None, m.src) and self.is_up_to_date(m)
         self.network.send(self.VoteReply(i, m.src, self.current_term[i], granted))
