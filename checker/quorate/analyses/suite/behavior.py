@@ -80,7 +80,7 @@ def describe_changes(
     deadline = Deadline(COMPARISON_SECONDS, interrupted, time.process_time)
     changes = []
     for group in groups.values():
-        ordered = sorted(group, key=lambda item: (not _has_example(item), search_size(item)))
+        ordered = sorted(group, key=lambda item: (-_count_examples(item), search_size(item)))
         change = _describe_change(ordered, previous, deadline)
         is_pending = any(item.check == other.check for item in group for other in pending)
         changes.append(replace(change, is_accepted=not is_pending))
@@ -94,8 +94,8 @@ def _family(outcome: CheckOutcome, outcomes: Sequence[CheckOutcome]) -> str:
     return next(cls for cls in reversed(outcome.model.lineage) if cls in changed)
 
 
-def _has_example(outcome: CheckOutcome) -> bool:
-    return bool(outcome.changes.gained or outcome.changes.lost)
+def _count_examples(outcome: CheckOutcome) -> int:
+    return sum(trace is not None for trace in (outcome.changes.gained, outcome.changes.lost))
 
 
 def search_size(outcome: CheckOutcome) -> tuple[bool, int]:
@@ -131,7 +131,7 @@ def _with_executions(
     check = first.check
     revision = previous.revision(check.origin.suite).label
     command = _diff_command(check, revision)
-    if _has_example(first):
+    if _count_examples(first):
         example = first.changes.gained or first.changes.lost
         assert example is not None
         # Walks may have found it at larger sizes.

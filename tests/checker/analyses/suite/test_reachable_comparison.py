@@ -116,14 +116,20 @@ def steps_of(path):
     return steps
 
 
-@pytest.mark.parametrize("edit", EDITS)
-@pytest.mark.parametrize(("strategy", "network"), [("cover", "default"), ("cover", "fifo"), ("exact", "bag")])
+def product_cases():
+    """CI tries every edit under covering, and two on the other networks. The idle message would overflow those."""
+    for edit in EDITS:
+        yield "cover", "default", edit
+        marks = () if edit in ("an equal message in a loop", "a late guard") else pytest.mark.full
+        for strategy, network in () if edit == "a message without effect" else (("cover", "fifo"), ("exact", "bag")):
+            yield pytest.param(strategy, network, edit, marks=marks)
+
+
+@pytest.mark.parametrize(("strategy", "network", "edit"), list(product_cases()))
 def test_the_search_of_the_product_agrees_with_brute_force(project, monkeypatch, edit, strategy, network):
     """Without any walks, only the search can find a difference, even in a state that it covers."""
     monkeypatch.setattr(reachable_comparison, "WALK_BLOCKS", 0)
     monkeypatch.setattr(examiner, "MAX_WALKED_CHECKS", 0)
-    if edit == "a message without effect" and network != "default":
-        pytest.skip("it overflows the network")
     project(strategy, NETWORKS[network])
     shutil.copy("m.py", "old.py")
     edit_model(*EDITS[edit])

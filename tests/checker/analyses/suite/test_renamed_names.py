@@ -94,7 +94,11 @@ def rename(names):
             path.write_text(path.read_text().replace(old, new))
 
 
-@pytest.mark.parametrize("names", [*({old: new} for old, new in RENAMINGS.items()), RENAMINGS], ids=" ".join)
+@pytest.mark.parametrize(
+    "names",
+    [RENAMINGS, *(pytest.param({old: new}, marks=pytest.mark.full) for old, new in RENAMINGS.items())],
+    ids=" ".join,
+)
 def test_a_renaming_exits_with_0_before_and_after_an_update(names):
     rename(names)
     run_suite(workers=1).assert_verified()
