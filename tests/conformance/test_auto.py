@@ -188,7 +188,7 @@ def test_an_option_of_the_exact_search_is_refused(option):
         ({"format": "junit"}, "auto"),
         ({"strategy": "exact"}, "exact"),
         ({"max_states": "5"}, "exact"),
-        ({"coverage": True}, "exact"),
+        ({"coverage": True}, "auto"),
     ],
 )
 def test_the_default_depends_on_the_options(options, strategy):

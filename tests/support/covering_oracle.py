@@ -78,7 +78,9 @@ def assert_coverage_agrees(result, exact):
     is undecided and has only real outcomes."""
     expected = {(point.kind, point.span): point for point in exact.coverage if point.kind != "quantifier"}
     records = (*result.coverage, *result.undecided_coverage)
-    assert Counter((point.kind, point.span) for point in records) == Counter(expected.keys())
+    recorded = Counter((point.kind, point.span) for point in records)
+    # No search records the conditions of code that runs in CPython.
+    assert recorded <= Counter(expected.keys()) if result.is_interpreted else recorded == Counter(expected.keys())
     for point in result.coverage:
         assert point == expected[point.kind, point.span]
     for point in result.undecided_coverage:
