@@ -78,7 +78,7 @@ def test_a_random_protocol_has_its_compiled_results(seed, generator, module, tmp
     forced = Random(seed).sample(parts, [1, len(parts) // 2, len(parts)][seed % 3])
     for symmetry in False, True:
         assert summary(exact(in_cpython(cls, forced), symmetry=symmetry)) == summary(compiled)
-    assert_matches_exact(in_cpython(cls, forced), compiled, symmetry=seed % 5 != 0)
+    assert_matches_exact(in_cpython(cls, forced), compiled, has_stubs=True, symmetry=seed % 5 != 0)
 
 
 # -- symmetry
@@ -376,7 +376,7 @@ class FailsOnlyIfUnreachable(Votes):
     "cls", [ReadsTallyOfOther, ReadsDeadField, ReadsNetwork, Discards, PropertyReadsTally, FailsOnlyIfUnreachable]
 )
 def test_covering_learns_what_a_stub_does_late_in_the_search(cls):
-    assert_matches_exact(in_cpython(cls, ["late"]), exact(cls, symmetry=False))
+    assert_matches_exact(in_cpython(cls, ["late"]), exact(cls, symmetry=False), has_stubs=True)
 
 
 # -- the tables
@@ -388,7 +388,7 @@ def test_full_tables_are_emptied(monkeypatch):
     monkeypatch.setattr(tables, "RUNS_PER_CALL", 1)
     monkeypatch.setattr(runs, "MAX_RUNS", 3)
     assert summary(exact(in_cpython(Discards), symmetry=True)) == expected
-    assert_matches_exact(in_cpython(Discards), exact(Discards, symmetry=False))
+    assert_matches_exact(in_cpython(Discards), exact(Discards, symmetry=False), has_stubs=True)
 
 
 @pytest.mark.parametrize("strategy", ["exact", "cover"])

@@ -73,14 +73,14 @@ def bounds_hit(result):
     return {(cut.condition, cut.span) for cut in result.cuts}
 
 
-def assert_coverage_agrees(result, exact):
+def assert_coverage_agrees(result, exact, *, has_stubs=False):
     """Compare with the coverage of a complete exact search: each condition of an action either has the same record, or
     is undecided and has only real outcomes."""
     expected = {(point.kind, point.span): point for point in exact.coverage if point.kind != "quantifier"}
     records = (*result.coverage, *result.undecided_coverage)
     recorded = Counter((point.kind, point.span) for point in records)
     # No search records the conditions of code that runs in CPython.
-    assert recorded <= Counter(expected.keys()) if result.is_interpreted else recorded == Counter(expected.keys())
+    assert recorded <= Counter(expected.keys()) if has_stubs else recorded == Counter(expected.keys())
     for point in result.coverage:
         assert point == expected[point.kind, point.span]
     for point in result.undecided_coverage:
@@ -90,7 +90,7 @@ def assert_coverage_agrees(result, exact):
         assert point.was_false <= real.was_false
 
 
-def assert_matches_exact(model, exact, **options):
+def assert_matches_exact(model, exact, *, has_stubs=False, **options):
     """Compare a covering search with the `exact` result of a model that has at most one failure. Return its result."""
     cover = check_cover(model, assert_stored_states_are_reachable, **options)
     assert cover.exit_code == exact.exit_code
@@ -99,7 +99,7 @@ def assert_matches_exact(model, exact, **options):
         assert verdicts(cover) == verdicts(exact)
         assert fired_actions(cover) == fired_actions(exact)
         assert bounds_hit(cover) == bounds_hit(exact)
-        assert_coverage_agrees(cover, exact)
+        assert_coverage_agrees(cover, exact, has_stubs=has_stubs)
     else:
         assert (cover.trace.kind, cover.trace.property) == (exact.trace.kind, exact.trace.property)
         assert len(cover.trace.steps) >= len(exact.trace.steps)
