@@ -91,6 +91,9 @@ class PreviousVersions:
             return False
         edited = set(self._edited_files(revision))
         for path, source in self.current.sources.items():
+            # The snapshot also has the files of other projects that this process has loaded.
+            if not path.is_relative_to(revision.root):
+                continue
             former = revision.former_path(path) if path in edited else path
             if former is None or not is_renamed_source(
                 revision.read(former) if path in edited else source, source, names

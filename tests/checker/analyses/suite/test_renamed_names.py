@@ -202,3 +202,12 @@ def test_a_new_name_that_overrides_a_member_of_a_base_class_is_no_renaming():
     restart_with(f"from base import *\n\n\nclass Counter(Base):\n    cap = Param(3)\n\n{step}")
     rename({"cap": "limit"})
     assert run_suite(workers=1).exit_code != Exit.HOLDS
+
+
+def test_a_project_that_the_process_loaded_earlier_does_not_affect_a_renaming(tmp_path_factory, monkeypatch):
+    other = tmp_path_factory.mktemp("other")
+    (other / "unrelated_counter.py").write_text(MODEL.replace("top", "limit"))
+    monkeypatch.syspath_prepend(other)
+    find_model("unrelated_counter:Counter")
+    rename({"top": "limit"})
+    run_suite(workers=1).assert_verified()
