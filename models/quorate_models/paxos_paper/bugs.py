@@ -102,6 +102,7 @@ class CountsAcrossProposals(PaxosPaper):
 class PromisesBeforeSaving(with_faults(PaxosPaper, crash={"Acceptor": 1})):  # type: ignore[misc]
     """An acceptor sends its promise before it saves it, so a crash between the two breaks the promise."""
 
+    down: set  # added by with_faults
     expected = violates(
         "agreement",
         found_at={"acceptors": 1, "learners": 1, "ballots": 2},
@@ -110,7 +111,7 @@ class PromisesBeforeSaving(with_faults(PaxosPaper, crash={"Acceptor": 1})):  # t
 
     def on_prepare(self, m, a):
         """An acceptor that is up responds first (violates 2.5)."""
-        require(a not in self.down)  # pyright: ignore[reportAttributeAccessIssue]
+        require(a not in self.down)
         if m.number > self.promised[a]:
             self.promised[a] = m.number
             self.network.send(self.Promise(a, m.src, m.number, self.accepted[a]))

@@ -153,6 +153,7 @@ class WaitsAfterRestart(Stable):
 class VotesBeforeSaving(with_faults(RaftPaper, crash=1)):  # type: ignore[misc]
     """A server sends its vote before it persists votedFor, so it can vote again after a crash between the two."""
 
+    down: set  # added by with_faults
     expected = violates(
         "election_safety",
         found_at={"max_term": 1, "max_log": 0},
@@ -162,7 +163,7 @@ class VotesBeforeSaving(with_faults(RaftPaper, crash=1)):  # type: ignore[misc]
     def on_request_vote(self, m):
         """A server that is up responds first (violates Figure 2, persistent state)."""
         i = m.dst
-        require(i not in self.down)  # pyright: ignore[reportAttributeAccessIssue]
+        require(i not in self.down)
         self.update_term(i, m.term)
         granted = m.term == self.current_term[i] and self.voted_for[i] in (None, m.src) and self.is_up_to_date(m)
         self.network.send(self.VoteReply(i, m.src, self.current_term[i], granted))
