@@ -167,6 +167,7 @@ def test_a_repeated_message_is_a_difference(project, strategy):
 
 
 DORMANT = "        if m.view > self.view[m.dst]:\n            self.role[m.dst] = Role.PRIMARY\n"
+UNUSED_ARM = "self.role[m.dst] = Role.PRIMARY if {} else self.role[m.dst]"
 
 
 @pytest.mark.parametrize("strategy", ["exact", "cover"])
@@ -211,7 +212,7 @@ def test_a_variable_is_a_flag_only_if_it_has_a_value_that_no_run_gives_it(projec
     model = model.replace("self.acked[s] <= self.view[s]", "self.role[s] == Role.BACKUP or self.view[s] > 0")
     project(model=model)
     edit_model(
-        "self.role[s] = Role.PRIMARY", "self.role[s] = Role.PRIMARY if self.acked[s] < self.view[s] else Role.BACKUP"
+        "self.role[s] = Role.PRIMARY", "self.role[s] = [Role.BACKUP, Role.PRIMARY][int(self.acked[s] < self.view[s])]"
     )
     assert run().exit_code == code
 
@@ -231,13 +232,21 @@ def test_an_equal_edit_does_not_excuse_a_new_constraint(project):
             ("]: self.role[m.dst]", "]: self.role[m.src]"),
         ),
         (DORMANT.strip(), ("m.view > self.view[m.dst]", "m.view > self.view[m.dst] + 1")),
+        (UNUSED_ARM.format("m.view > self.view[m.dst]"), ("Role.PRIMARY if", "Role.BACKUP if")),
+        (UNUSED_ARM.format("self.last > 9"), ("Role.PRIMARY if", "Role.BACKUP if", *REFACTORING)),
     ],
-    ids=["on the line of its condition", "under an edited condition"],
+    ids=["on the line of its condition", "under an edited condition", "an arm", "an arm that the compiler omits"],
 )
 def test_a_statement_has_not_run_because_its_condition_has(project, old, new):
     project(model=MODEL.replace("def on_ack(self, m):\n", f"def on_ack(self, m):\n        {old}\n"))
     edit_model(*new)
     assert any("no search runs" in line for change in run().changes for line in change.lines)
+
+
+def test_an_edit_of_the_arm_that_runs_is_verified(project):
+    project(model=MODEL.replace(STORE, "self.acked[m.dst] = m.view if m.view <= self.view[m.dst] else 0"))
+    edit_model("= m.view if", "= m.view + max(0, self.acked[m.src] - self.view[m.src]) if")
+    assert run().reachably_equal == ("on_ack",)
 
 
 def test_a_helper_of_one_expression_runs(project):

@@ -1,10 +1,12 @@
-"""The statements that only one version of an edited function has, and that a search must therefore run."""
+"""The statements that only one version of an edited function has, and that a search must therefore run.
+
+Each arm of a conditional expression counts as a statement, as it would in an `if`.
+"""
 
 from __future__ import annotations
 
 import ast
 import difflib
-import linecache
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
@@ -12,20 +14,21 @@ from typing import NamedTuple
 from quorate.analyses.suite.definitions.meaning import CodeSlice
 from quorate.analyses.suite.edits.function_edits import EditedFunction, SourcePair
 from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction
+from quorate.data.errors import Span
 from quorate.language.source.locations import is_generated_path, node_span
 
-type Place = tuple[str, int, int]
-"""The path, the line and the column at which a statement starts."""
+type Context = tuple[str, ...]
+"""The conditions and blocks around a statement."""
 
 
 class EditedStatement(NamedTuple):
-    place: Place
+    place: Span
+    is_arm: bool
     is_old: bool
 
     def __str__(self) -> str:
-        path, line, _ = self.place
-        text = linecache.getline(path, line).strip()
-        return f"the {'removed' if self.is_old else 'edited'} line `{text}` ({Path(path).name}:{line})"
+        line = f"the {'removed' if self.is_old else 'edited'} line `{self.place.source_line().strip()}`"
+        return f"{'an arm of ' if self.is_arm else ''}{line} ({Path(self.place.path).name}:{self.place.line})"
 
 
 def edited_statements(sources: SourcePair, edited: Iterable[EditedFunction]) -> Iterator[EditedStatement]:
@@ -36,12 +39,14 @@ def edited_statements(sources: SourcePair, edited: Iterable[EditedFunction]) -> 
         matcher = difflib.SequenceMatcher(None, list(old.values()), list(new.values()), autojunk=False)
         for kind, old_start, old_end, new_start, new_end in matcher.get_opcodes():
             if kind != "equal":
-                yield from (EditedStatement(place, is_old=False) for place in list(new)[new_start:new_end])
-                yield from (EditedStatement(place, is_old=True) for place in list(old)[old_start:old_end])
+                yield from (EditedStatement(*place, is_old=False) for place in list(new)[new_start:new_end])
+                yield from (EditedStatement(*place, is_old=True) for place in list(old)[old_start:old_end])
 
 
-def _statements(source: FunctionSource, functions: Sequence[ModelFunction]) -> Iterator[tuple[Place, object]]:
-    """Yield the place of each statement, and a key that changes with its meaning apart from that of its callees."""
+def _statements(
+    source: FunctionSource, functions: Sequence[ModelFunction]
+) -> Iterator[tuple[tuple[Span, bool], object]]:
+    """Yield the place of each statement and whether it is an arm, with a key that changes with its own meaning."""
     for function in functions:
         path = function.code.__code__.co_filename
         # The code around a generated function, or a lambda, has the edited line.
@@ -49,22 +54,24 @@ def _statements(source: FunctionSource, functions: Sequence[ModelFunction]) -> I
             continue
         defaults = source.fingerprint("", (function.code.__defaults__, function.code.__kwdefaults__)).digest
         for node, context in _nested(function.tree, (defaults,)):
+            is_arm = isinstance(node, ast.expr)
             head = _head(node)
             constants, _ = source.own_fingerprint(CodeSlice(function.code, (head,)))
-            span = node_span(node, path)
-            yield (path, span.line, span.column), (context, ast.dump(head), constants.digest)
+            yield (node_span(node, path), is_arm), (context, ast.dump(head), constants.digest)
 
 
-def _head(node: ast.stmt) -> ast.stmt:
+def _head(node: ast.stmt | ast.expr) -> ast.stmt:
     """Return a statement without its blocks."""
     match node:
+        case ast.expr():
+            return ast.copy_location(ast.Expr(node), node)
         case ast.If(test=value) | ast.While(test=value) | ast.For(iter=value) | ast.Match(subject=value):
             return ast.copy_location(ast.Expr(value), node)
     return node
 
 
-def _nested(node: ast.AST, context: tuple[str, ...]) -> Iterator[tuple[ast.stmt, tuple[str, ...]]]:
-    """Yield the statements in a node that have an effect, each with the conditions and blocks around it."""
+def _nested(node: ast.AST, context: Context) -> Iterator[tuple[ast.stmt | ast.expr, Context]]:
+    """Yield the statements in a node that have an effect, and their arms."""
     if isinstance(node, ast.match_case):
         context = (*context, ast.dump(node.pattern), ast.dump(node.guard or ast.Pass()))
     elif isinstance(node, ast.stmt) and _head(node) is not node:
@@ -74,4 +81,12 @@ def _nested(node: ast.AST, context: tuple[str, ...]) -> Iterator[tuple[ast.stmt,
             is_text = isinstance(child, ast.Expr) and isinstance(child.value, ast.Constant)
             if isinstance(child, ast.stmt) and not is_text and not isinstance(child, ast.Pass):
                 yield child, (*context, block)
+                yield from _arms(_head(child), (*context, block))
             yield from _nested(child, (*context, block))
+
+
+def _arms(statement: ast.stmt, context: Context) -> Iterator[tuple[ast.expr, Context]]:
+    for node in ast.walk(statement):
+        if isinstance(node, ast.IfExp):
+            yield node.body, (*context, ast.dump(node.test), "body")
+            yield node.orelse, (*context, ast.dump(node.test), "orelse")

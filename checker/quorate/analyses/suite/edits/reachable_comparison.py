@@ -131,7 +131,7 @@ def compare_in_searches(
         remark = f"in a reachable state, {difference.action} sends other messages or takes other arguments"
         return SearchEvidence(unsettled=(difference.action,), remarks=(remark,))
     equal = tuple(action for action in actions if not changed.may_narrow_proof(action))
-    has_run = {(str(line), line.place[2]): line not in comparison.unrun for line in lines}
+    has_run = {(str(line), line.place.column): line not in comparison.unrun for line in lines}
     return SearchEvidence(equal, has_run, remarks=() if equal == actions else (ONLY_SOME_SIZES,))
 
 
@@ -221,8 +221,7 @@ class _ProductSearch:
 
     def _note_lines(self, kernel: Kernel, conditions: Iterable[Covered]) -> None:
         markers = {site.span for site in kernel.system.sites if site.kind == ir.LINE}
-        spans = (item.span for item in conditions if item.was_true and item.span in markers)
-        ran = {(span.path, span.line, span.column) for span in spans}
+        ran = markers.intersection(item.span for item in conditions if item.was_true)
         self.unrun = [line for line in self.unrun if line.place not in ran]
 
 
