@@ -187,6 +187,26 @@ def restart_with(model):
     commit_project()
 
 
+@pytest.mark.parametrize(
+    ("other_edit", "code"),
+    [
+        ((), Exit.HOLDS),
+        (("require(not self.is_open[c])", "require(self.is_open[c])"), Exit.VACUOUS),
+        (("Bool(), init=False", "Bool(), init=True"), Exit.VACUOUS),
+    ],
+    ids=["alone", "with another guard", "with another initial state"],
+)
+def test_the_states_of_a_new_monitor_are_no_change_of_behavior(other_edit, code):
+    restart_with(MODEL)
+    toggle = "self.is_open[c] = not self.is_open[c]"
+    feeding = ["if self.is_open[c]:", "    self.return_read(c, 0)", "else:", "    self.invoke_read(c)"]
+    if "init=True" in "".join(other_edit):
+        feeding[0] = "if not self.is_open[c]:"
+    monitor = "    atomic = linearizable(Client, Var(Int(0, 1), init=0))\n"
+    edit_model(toggle, "\n        ".join([*feeding, toggle]), "    Count =", monitor + "    Count =", *other_edit)
+    assert run_suite(workers=1).exit_code == code
+
+
 def test_a_local_that_is_renamed_at_only_some_uses_is_no_renaming():
     loop = "for c in self.Client:\n            peak = peak + self.saved[c]"
     counting = f"peak = 0\n        {loop}\n        return peak <= sum(self.count.values())"

@@ -72,8 +72,8 @@ def _uncompared_actions(outcome: CheckOutcome, record: CheckRecord, edits: EditF
 
 def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings = NO_FINDINGS) -> CheckOutcome:
     """Add the differences from a record's counts to an outcome. An action that only has a new name is none."""
-    if record.counts is None:
-        return replace(outcome, differences=())
+    if record.counts is None or edits.only_adds_monitor:
+        return replace(outcome, differences=(), changes=BaselineChanges())
     current = claims_record(outcome, record)
     renamed = CodeComparison("", record, current, edits).renamed_actions
     actions = {renamed.get(name, name): numbers for name, numbers in record.counts.actions.items()}

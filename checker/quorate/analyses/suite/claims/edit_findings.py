@@ -87,6 +87,8 @@ class EditFindings:
     """The parameters, variables, actions and properties of that renaming."""
     is_textual: bool = False
     """True if only names differ in the source, so that the model is the same at every size."""
+    only_adds_monitor: bool = False
+    """True if the instance is the recorded one with a `linearizable` monitor, whose states explain other counts."""
     obstacle: str = ""
 
 

@@ -112,6 +112,11 @@ class ChangedActions:
         """The actions that only their steps in the reachable states can show to be harmless."""
         return tuple(name for name in (*self.differing, *self.undecided) if self.kept.get(name) == name)
 
+    @property
+    def are_all_equivalent(self) -> bool:
+        """True if z3 has found every edited action equivalent, and no action is new or gone."""
+        return not self.unmatched and all(self._has(name, StepRelation.EQUIVALENT) for name in self.comparisons)
+
     def may_differ_at(self, values: Mapping[str, object]) -> bool:
         return bool(self.unmatched or (self.doubtful and values in self._suspects))
 

@@ -223,6 +223,7 @@ class _ClassExaminer:
             examples = self._walk(reduced, changed)
         if changed is not None:
             shared = self._with_actions(shared, changed, has_example=bool(examples))
+        is_equivalent = changed is not None and changed.are_all_equivalent
         findings = {}
         for item in others:
             gained, lost = examples.get(item, (None, None))
@@ -234,6 +235,7 @@ class _ClassExaminer:
                 differing_actions=shared.differing_actions if item is others[0] else (),
                 gained=gained,
                 lost=lost,
+                only_adds_monitor=is_equivalent and self._adds_monitor(item),
             )
         return [(renamed | findings)[item] for item in self.checks]
 
@@ -292,6 +294,19 @@ class _ClassExaminer:
                 return EditFindings(renamed_actions=actions, is_renaming=True, new_names=names, is_textual=is_textual)
         return None
 
+    def _adds_monitor(self, item: RecordedCheck) -> bool:
+        """Return True if an exact search has other counts, and its model differs only in a monitor and in actions."""
+        if not item.is_counted or item.outcome.is_as_expected:
+            return False
+        from quorate.analyses.suite.edits.renaming import are_equal_apart_from_actions
+
+        with suppress(LoadError, UsageError):
+            if has_monitor(item.outcome.check.load_instance()) and self._has_recorded_claims(item):
+                # The pair omits a new monitor, and models that have one never count as equal.
+                pair = self.instances(item)
+                return are_equal_apart_from_actions(pair.old, pair.new)
+        return False
+
     def _has_recorded_claims(self, item: RecordedCheck) -> bool:
         """Return True if the old version has the properties, assumptions and parameter values of a record."""
         old = self._load_old(item.outcome.check)
@@ -347,14 +362,13 @@ class _ClassExaminer:
                 raised.append(CheckedInstance({**values, **dict(sizes)}, partial(self.instances, item, sizes)))
             return raised
 
-        is_reduced = any(item.is_reduced for item in self.checks)
         return ChangedActions(
             self.ordered[0].code,
             instances,
             proof_instances,
             self._find_detectors,
             self.deadline,
-            at_every_size=is_reduced,
+            at_every_size=any(item.is_reduced or self._adds_monitor(item) for item in self.checks),
         )
 
     def _find_detectors(self, old: Model, listed: Collection[str]) -> set[str]:

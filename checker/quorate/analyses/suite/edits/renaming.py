@@ -33,10 +33,20 @@ def declared_names(model: Model) -> object:
 def are_equal_apart_from_names(old: Model, new: Model, names: Mapping[str, str]) -> bool:
     """Compare two instances. Actions and properties must keep their names, or have new `names`. Raises LoadError."""
     pairs = zip(_nameless_parts(old, names), _nameless_parts(new, {}), strict=True)
-    return all(before is not None and before == after for before, after in pairs)
+    return all(map(_are_equal, pairs))
 
 
-def _nameless_parts(model: Model, names: Mapping[str, str]) -> Iterator[object]:
+def are_equal_apart_from_actions(old: Model, new: Model) -> bool:
+    """Compare the declarations, the properties and the initial states of two instances. Raises LoadError."""
+    pairs = zip(*(_nameless_parts(model, {}, with_actions=False) for model in (old, new)), strict=True)
+    return all(map(_are_equal, pairs))
+
+
+def _are_equal(parts: tuple[object, ...]) -> bool:
+    return parts[0] is not None and parts[0] == parts[1]
+
+
+def _nameless_parts(model: Model, names: Mapping[str, str], *, with_actions: bool = True) -> Iterator[object]:
     """Yield everything that a claim depends on, or None for a part that cannot be compared."""
     metadata = model._meta
     properties = (*metadata.model_properties(), *metadata.model_lemmas())
@@ -58,7 +68,9 @@ def _nameless_parts(model: Model, names: Mapping[str, str]) -> Iterator[object]:
     yield [item.digest for item in assertions] if len(compiled) < len(assertions) else []
     digester = _NamelessDigester(system, metadata.variables, names)
     yield digester.variables
-    yield digester.digest((system.actions, system.properties, system.constraints, system.temporal))
+    yield digester.digest(
+        (system.actions if with_actions else (), system.properties, system.constraints, system.temporal)
+    )
     states = list(islice(iter_initial_states(model), MAX_INITIAL_STATES))
     values = [[kind.sort_key(state[name]) for name, kind in system.variables] for state in states]
     yield values if len(states) < MAX_INITIAL_STATES else None
