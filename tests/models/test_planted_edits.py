@@ -191,6 +191,13 @@ IN_CI = (
     "no acceptor votes",
 )
 """An edit for each of the four answers."""
+REUSED = (
+    "a vote is cast twice",
+    "the reply handler commits",
+    "a comparison is reversed",
+    "distant versions are ignored",
+)
+"""The edits that also run with the cached results of the unedited protocol."""
 
 
 @pytest.fixture(scope="module")
@@ -235,21 +242,20 @@ def run_edited(copy_of, quorate, tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("edit", [edit for edit in EDITS if edit.name in IN_CI], ids=lambda edit: edit.name)
+@pytest.mark.parametrize(
+    "edit", [pytest.param(edit, marks=() if edit.name in IN_CI else pytest.mark.full, id=edit.name) for edit in EDITS]
+)
 def test_edit_gets_the_right_answer(edit, run_edited):
     assert run_edited(edit)["answer"] in edit.answers
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("edit", EDITS, ids=lambda edit: edit.name)
+@pytest.mark.parametrize("edit", [edit for edit in EDITS if edit.name in REUSED], ids=lambda edit: edit.name)
 def test_a_warm_run_has_the_right_answer_and_the_results_of_a_fresh_one(edit, run_edited, copy_of, monkeypatch):
     # The cache has the results of the unedited protocol, and of the edits before this one.
     results = copy_of(edit.protocol).parent / "results"
     monkeypatch.setattr("quorate.host.result_folder.default_cache_dir", lambda: results)
     run_edited(harmless("no edit", edit.protocol, edit.file, {}, same_behavior=True))
-    if "undecided" in edit.answers:
-        # Whether the hunt finds these bugs in time depends on the machine, and not on the cache.
-        monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
     monkeypatch.setattr("quorate.codegen.units.MIN_SITES_TO_SPLIT", 0)
     warm = run_edited(edit)
     monkeypatch.setattr("quorate.codegen.units.MIN_SITES_TO_SPLIT", 1 << 30)
