@@ -7,6 +7,7 @@ import dataclasses
 import inspect
 import re
 import textwrap
+from annotationlib import Format, get_annotations
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -121,9 +122,11 @@ def _class_entry(cls: Any) -> str:
 
 def _fields(cls: Any) -> dict[str, Any]:
     """Map the fields of a class to their annotations, including those that a dataclass inherits."""
+    bases = reversed(cls.__mro__) if dataclasses.is_dataclass(cls) else [cls]
+    written = {name: text for base in bases for name, text in get_annotations(base, format=Format.STRING).items()}
     if dataclasses.is_dataclass(cls):
-        return {field.name: field.type for field in dataclasses.fields(cls)}
-    return inspect.get_annotations(cls)
+        return {field.name: written[field.name] for field in dataclasses.fields(cls)}
+    return written
 
 
 def _signature(function: Any) -> str:

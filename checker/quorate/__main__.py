@@ -3,8 +3,6 @@
 The checker package must not import the reports package, so the CLI is found through its installed entry point.
 """
 
-from __future__ import annotations
-
 import sys
 
 

@@ -4,8 +4,6 @@ Each hook is written `module:attribute`, and its module is imported on first use
 lazy exports of `quorate/__init__.py`, and `quorate_reports.extension_table` lists their commands and renderers.
 """
 
-from __future__ import annotations
-
 import importlib
 from typing import Any
 

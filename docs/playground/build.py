@@ -31,7 +31,7 @@ UNUSED_TOOLS = ("mutation", "suite", "diff", "simulate")
 UNUSED_EXTENSIONS = ("agents", "conformance", "logs", "probabilistic", "receipt", "repair")
 LEFT_OUT = (
     *(f"quorate/analyses/{name}" for name in (*UNUSED_TOOLS, "compatibility", "disk_search", "hunt", "reduce")),
-    *(f"quorate_reports/commands/{name}" for name in (*UNUSED_TOOLS, "new", "show", "examples")),
+    *(f"quorate_reports/commands/{name}" for name in (*UNUSED_TOOLS, "new", "show")),
     *(f"{package}/extensions/{name}" for package in ("quorate", "quorate_reports") for name in UNUSED_EXTENSIONS),
     *(f"jinja2/{name}.py" for name in ("constants", "ext", "meta", "nativetypes", "sandbox")),
     "quorate/compiler/diagnostics/errors_page.py",
@@ -39,7 +39,7 @@ LEFT_OUT = (
     "quorate/search/cover",
     *(f"quorate_models/{name}" for name in ("raft_paper", "paxos_paper", "gossip_paper", "earlier_texts")),
     "quorate/analyses/cover/",
-    *(f"quorate/analyses/check/{name}" for name in ("auto/", "delivery.py", "size_advice.py")),
+    *(f"quorate/analyses/check/{name}" for name in ("auto/", "size_advice.py")),
     *(f"quorate/search/{name}.py" for name in ("compact_set", "compact_set_codegen", "compacting_search")),
     *(f"quorate/search/chains/{name}.py" for name in ("chain_search", "chain_thread", "split_codegen")),
     *(f"quorate_reports/cli/{name}.py" for name in ("app", "completion", "help", "main")),

@@ -4,8 +4,6 @@
 pytest loads it in every project that has Quorate installed.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 EXTENSIONS_DIR = Path(__file__).parent / "extensions"

@@ -3,8 +3,6 @@
 The checker loads this module through an entry point; see `quorate.data.renderer_hook`.
 """
 
-from __future__ import annotations
-
 import base64
 import warnings
 from collections.abc import Callable, Mapping

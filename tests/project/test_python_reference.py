@@ -3,12 +3,14 @@
 import dataclasses
 import inspect
 import re
+from annotationlib import Format, get_annotations
 
 import from_code
 import pytest
 
 import quorate
 from quorate.data import proof_results, results, trace, verdict
+from quorate.host.signatures import signature_of
 
 RESULTS = [
     *(results.CheckResult, results.PropertyResult, results.CannotFail),
@@ -33,12 +35,13 @@ def test_public_name_and_its_arguments_are_documented(entries, name):
     assert inspect.getdoc(value) in entries[name]
     if not isinstance(value, type):
         declaration = entries[name].split("```")[1]
-        assert {*inspect.signature(value).parameters} <= {*re.findall(r"(\w+):", declaration)}
+        assert {*signature_of(value).parameters} <= {*re.findall(r"(\w+):", declaration)}
 
 
 def test_return_types_are_documented(entries):
     functions = filter(inspect.isfunction, (getattr(quorate, name) for name in PUBLIC))
-    returned = {name for function in functions for name in re.findall(r"[A-Z]\w+", function.__annotations__["return"])}
+    annotations = (get_annotations(function, format=Format.STRING)["return"] for function in functions)
+    returned = {name for annotation in annotations for name in re.findall(r"[A-Z]\w+", annotation)}
     foreign = {"Any", "Callable", "Iterator", "None", "RuleBasedStateMachine"}
     # The docstrings of the functions that return these describe all that a caller needs.
     opaque = {"CompletedPause", "Model", "MonitoredRun", "Property", "Scenario", "Table"}

@@ -1,7 +1,5 @@
 """Batch evaluation of state predicates over arrays of packed states, with one result byte per state."""
 
-from __future__ import annotations
-
 import ctypes
 from collections.abc import Callable
 from pathlib import Path

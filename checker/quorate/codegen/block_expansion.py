@@ -1,7 +1,5 @@
 """Code generation for the driver loop that expands a block of states by all actions, one strip at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from contextlib import nullcontext
 

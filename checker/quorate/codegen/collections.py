@@ -1,7 +1,5 @@
 """Code generation for iterating over, querying and updating packed sets, bags and sequences."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial, reduce

@@ -6,8 +6,6 @@ thread caches the values that satisfied it, in the job cells starting at `Job.CO
 No search stores a successor that a constraint drops, so `check_dropped` evaluates the invariants in it right away.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace

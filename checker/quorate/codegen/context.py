@@ -1,7 +1,5 @@
 """The state of emitting one generated function: its builder, locals, error handlers and coverage recorder."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Code generation for constants and for checked conversions between types."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from quorate.codegen.context import EmitContext

@@ -8,8 +8,6 @@ If a capacity prunes, each send is a site too. Its first bit means that a step w
 second that a capacity pruned such a step.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator
 from dataclasses import dataclass

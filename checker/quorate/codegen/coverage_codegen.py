@@ -3,8 +3,6 @@
 A running function keeps the bits that are still unseen in registers, and merges the seen ones into the job on exit.
 """
 
-from __future__ import annotations
-
 from quorate.codegen.coverage import SITES_PER_WORD, CoveragePlan
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I64, Value, i64

@@ -1,7 +1,5 @@
 """Code generation for IR expressions: the dispatch on the node, references, and composite values."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from quorate.codegen import collections

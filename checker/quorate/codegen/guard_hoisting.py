@@ -9,8 +9,6 @@ skipped only once its coverage is complete. A *domain filter* is a filter on the
 all its values at once. If it also reads a later argument with few values, it is the disjunction over those values.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

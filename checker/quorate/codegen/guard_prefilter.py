@@ -6,8 +6,6 @@ Each action then visits only the remaining states. Like the filters of `quorate.
 optimization is unobservable.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The ABI between Python and a model's machine code: the layout of a job and the values stored in it."""
 
-from __future__ import annotations
-
 import enum
 
 MIN_MEMOIZED_STEP_INVARIANTS = 3

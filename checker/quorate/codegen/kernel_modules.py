@@ -1,7 +1,5 @@
 """The assembly of a kernel's entry points and drivers, in one module or in the units of `quorate.codegen.units`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Code generation for loops over a domain, which actions, `for` statements and folds share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -1,7 +1,5 @@
 """Code generation for the operators of the IR."""
 
-from __future__ import annotations
-
 from quorate.codegen import collections
 from quorate.codegen.context import EmitContext
 from quorate.codegen.conversions import check_range

@@ -4,8 +4,6 @@ The guard of a pick assigns its argument, and reports the number of candidates t
 does not reach the guard runs once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 

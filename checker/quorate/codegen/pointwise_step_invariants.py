@@ -4,8 +4,6 @@ Such an invariant depends on the old and new value of one small map cell, so a t
 The table is filled at load time by calling the compiled invariant, so the two cannot disagree.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate.codegen.llvm.builder import LLVMBuilder

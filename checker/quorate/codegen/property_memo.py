@@ -3,8 +3,6 @@
 Most properties read few variables, whose values repeat across thousands of consecutively discovered states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 

@@ -3,8 +3,6 @@
 The mask tables are filled at load time (see `quorate.codegen.llvm.lookup_tables`).
 """
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from dataclasses import replace
 from functools import reduce

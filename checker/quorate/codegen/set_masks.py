@@ -5,8 +5,6 @@ values that do not depend on the element. An `ElementMask` replaces the element 
 conditions in different actions share a mask. Its table has one row of bits per combination of key values.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Code generation for IR statements, and the constructor of the context that all emitting functions take."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.codegen import collections

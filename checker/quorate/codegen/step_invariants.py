@@ -11,8 +11,6 @@ If the rest of the condition depends only on one cell's old and new value, a tab
 and `step_K` is called only for the other pairs. `step_K` itself fills that table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass

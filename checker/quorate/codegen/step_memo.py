@@ -4,8 +4,6 @@ The tables follow the flags in the array `Job.STUTTER`. A key has exactly the bi
 collision costs only time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 

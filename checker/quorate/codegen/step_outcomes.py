@@ -4,8 +4,6 @@ The implementation picks, and not the scheduler. So a step is *lucky*, and no ve
 disables it. For fairness and `@recoverable` it is also lucky if some candidate changes nothing.
 """
 
-from __future__ import annotations
-
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I1, I64, Value, bool_constant, i64
 

@@ -9,8 +9,6 @@ An ending is an `Ending`, plus the position of a site among those of the stub. T
 stand for its send sites, and have no operands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

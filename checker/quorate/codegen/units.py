@@ -5,8 +5,6 @@ the code is loaded. The unoptimized code of a large system consists of *units*, 
 linked. A unit is generated from a system that has only its own actions or properties, so its key cannot miss anything.
 """
 
-from __future__ import annotations
-
 import ctypes
 import functools
 from collections import defaultdict

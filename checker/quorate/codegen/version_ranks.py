@@ -3,8 +3,6 @@
 Renumbering preserves order, so sorted collections stay sorted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from quorate.codegen import collections

@@ -1,7 +1,5 @@
 """Recognition of the `for` loops that amount to comprehensions, such as `for n in nodes: if up(n): votes += 1`."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Hints that suggest replacements for the Python functions and methods that models cannot use."""
 
-from __future__ import annotations
-
 import builtins
 import sys
 from typing import Any

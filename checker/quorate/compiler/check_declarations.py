@@ -1,7 +1,5 @@
 """Static checks of a model's declarations: initial values, duplicate names and action arguments."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from types import FunctionType

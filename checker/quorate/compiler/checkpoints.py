@@ -1,7 +1,5 @@
 """The IR of `checkpoint(fact)`: the guard `fact or True`, which every engine but the parameterized prover passes."""
 
-from __future__ import annotations
-
 from quorate.compiler import ir
 from quorate.language.types import BoolType
 

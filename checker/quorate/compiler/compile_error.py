@@ -1,7 +1,5 @@
 """The internal exceptions that carry a diagnostic to the point where the compiler collects it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace

@@ -9,8 +9,6 @@ node's state. A shared variable may be a record for the properties, and a guard 
 would skip either stays atomic, as does one that has no IR, and the verdict names it.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from quorate.compiler import ir

@@ -1,7 +1,5 @@
 """Removal of the code that parameters switch off: whatever follows a guard that is false in every state."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from quorate.compiler import ir

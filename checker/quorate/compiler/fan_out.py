@@ -1,7 +1,5 @@
 """Upper bounds on the number of successors per state, used to size the successor buffer."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

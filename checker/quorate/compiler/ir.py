@@ -7,8 +7,6 @@ A *local* is a numbered slot of an action or property. A *site* is an index into
 a partial operation that may fail, or of a `require`, `within` or `assert`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.data.errors import Span

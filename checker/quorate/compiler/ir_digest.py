@@ -1,7 +1,5 @@
 """Digests of parts of the IR that stay the same when another part of the model is edited."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple

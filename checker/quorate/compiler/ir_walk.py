@@ -1,7 +1,5 @@
 """Generic traversal and rewriting of the IR, and the read and write sets of IR nodes."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import weakref
@@ -12,7 +10,7 @@ from quorate.compiler import ir
 from quorate.language.types import Type
 
 # The annotations of dataclass fields that cannot contain IR nodes.
-_LEAF_ANNOTATIONS = ("Type", "int", "int | None", "str", "bool")
+_LEAF_ANNOTATIONS = (Type, int, int | None, str, bool)
 
 
 class once_per_object[Part, Fact]:  # noqa: N801 - a decorator

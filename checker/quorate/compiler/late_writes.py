@@ -1,7 +1,5 @@
 """A flow analysis of an action's IR: the statements that may run after one of its sends."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Collection, Sequence

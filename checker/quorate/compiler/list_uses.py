@@ -1,7 +1,5 @@
 """The lists whose order nothing observes, because they are used only as multisets."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from typing import Any

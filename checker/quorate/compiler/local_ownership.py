@@ -4,8 +4,6 @@ The compiler treats every local as a value, whereas Python shares a list between
 function builds the collection itself, and nothing else refers to it while it still changes.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The steps that lose messages, and the test of whether they can matter."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Such a declaration names a type, so nearly every use is a compile error, and eac
 them all with one error at the declaration, the model is compiled again as if the declaration were a variable.
 """
 
-from __future__ import annotations
-
 import copy
 import re
 from collections.abc import Callable, Collection, Sequence

@@ -8,8 +8,6 @@ so each can validate the other. `bitwise` operators are undefined on unbounded i
 result.
 """
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The refusal of compiled picks, by the analyses that would let the scheduler choose the candidate."""
 
-from __future__ import annotations
-
 from quorate.compiler import ir
 from quorate.data.errors import Diagnostic, NotCompiledError
 

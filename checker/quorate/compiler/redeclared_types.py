@@ -3,8 +3,6 @@
 Records are told apart by name, so a value of one such type would otherwise be read with the layout of the other.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Compilation of a refinement mapping into an action that stores the abstract state in extra variables."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Callable, Mapping

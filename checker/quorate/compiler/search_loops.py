@@ -1,7 +1,5 @@
 """Recognition of the `for` loops that search for their first match, such as `for n in nodes: if bad(n): return n`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from contextlib import suppress

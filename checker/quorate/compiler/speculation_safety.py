@@ -1,7 +1,5 @@
 """Speculation safety: an expression may be evaluated early or skipped if it can neither fail nor record coverage."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.compiler import ir, stubs

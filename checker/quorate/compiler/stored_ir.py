@@ -5,8 +5,6 @@ and each function that the part may run. A stored part refers to the objects of 
 source lines relative to those functions. A part with errors is never stored.
 """
 
-from __future__ import annotations
-
 import ast
 import io
 import linecache

@@ -4,8 +4,6 @@ Machine code looks their results up in numbered tables (`codegen/stubs.py`). To 
 and writes every variable.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal

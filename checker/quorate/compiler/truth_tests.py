@@ -1,7 +1,5 @@
 """The locals whose value matters only as a truth value."""
 
-from __future__ import annotations
-
 import ast
 import builtins
 from collections.abc import Iterator

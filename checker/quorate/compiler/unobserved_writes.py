@@ -4,8 +4,6 @@ The method runs only for the node that takes the step. An action may therefore c
 uses, its `watched` ones, only in that node's entry.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 

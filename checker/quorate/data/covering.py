@@ -1,7 +1,5 @@
 """What a covering search reports beyond its verdicts."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal

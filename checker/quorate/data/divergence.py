@@ -1,7 +1,5 @@
 """The point at which a counterexample departs from the previous version of its model."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """The notes of a liveness counterexample about the steps that it starves, and the effect of more fairness."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Lenient parsing of user-supplied integers, booleans, names and enum members."""
 
-from __future__ import annotations
-
 import enum
 import re
 import unicodedata

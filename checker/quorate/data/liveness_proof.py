@@ -1,7 +1,5 @@
 """What `prove` reports about a liveness property: its verdict, and why the proof succeeded or failed."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

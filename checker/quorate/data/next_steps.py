@@ -1,7 +1,5 @@
 """The findings with which an incomplete proof tells the user what to do next."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

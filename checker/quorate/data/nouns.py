@@ -1,7 +1,5 @@
 """English noun phrases for the names that a model gives its types, from `Server` to `N` and `RM`."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

@@ -1,7 +1,5 @@
 """The diagnosis of a failed proof: the obligations that cause the failure, and what is known about each."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass

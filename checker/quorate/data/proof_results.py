@@ -1,7 +1,5 @@
 """The result of `prove`: the verdict, with its lemmas, scope and assumptions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Self

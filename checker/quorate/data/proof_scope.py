@@ -1,7 +1,5 @@
 """The scope of a verdict: the parameter values that it covers, the limits that stayed fixed, and the atomic steps."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, Literal
 

@@ -1,7 +1,5 @@
 """The kinds of properties, and the predicates on which the engines branch. The values appear in JSON output."""
 
-from __future__ import annotations
-
 from typing import Literal, Protocol, assert_never
 
 TemporalKind = Literal[

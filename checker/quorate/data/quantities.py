@@ -1,7 +1,5 @@
 """Parsing of counts, sizes and durations, such as `1_000_000`, `20,000`, `10M`, `2GB`, `90s` and `5m`."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 That package registers its renderer as an entry point, which is loaded when the first result is displayed.
 """
 
-from __future__ import annotations
-
 import functools
 from pathlib import Path
 from typing import Any, Protocol

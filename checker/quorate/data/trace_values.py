@@ -4,8 +4,6 @@ The list and dict subclasses are hashable, so that they can be set elements. The
 mutating one does not affect the trace.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Set
 from typing import Any

@@ -1,7 +1,5 @@
 """The findings of translation validation, which compares the formulas of a proof for any size with the model."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate.data.errors import BUG_REPORT_HINT

@@ -4,8 +4,6 @@ A condition is true, is false, or raises an error. `condition_holds` keeps these
 an error as a truth value must do so explicitly.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import Any

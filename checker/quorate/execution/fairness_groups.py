@@ -4,8 +4,6 @@ A constraint has one group of steps for each value of its `per` arguments. Value
 so the members of a group may declare different types for an argument.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 

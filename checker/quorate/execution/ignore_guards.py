@@ -1,7 +1,5 @@
 """Execution of a step with its `require` guards ignored, to find out what a blocked step would have done."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from types import FunctionType
 from typing import Any

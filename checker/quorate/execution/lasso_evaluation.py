@@ -4,8 +4,6 @@ A lasso is given as `states` and the index `loop`: the last state equals `states
 repeat forever. If `loop` is the last index, the execution stutters there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial

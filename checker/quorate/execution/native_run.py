@@ -1,7 +1,5 @@
 """A finite execution of a model in native Python, from which traces are built."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Matching of a partial JSON observation of a program against a state of its model."""
 
-from __future__ import annotations
-
 import enum
 import marshal
 from collections.abc import Iterator, Mapping

@@ -5,8 +5,6 @@ order enables and another does not. Conversely, a failure is real only if some o
 the same order here, throughout the run, because an implementation may well do that.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence

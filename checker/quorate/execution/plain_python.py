@@ -4,8 +4,6 @@ It calls the model's own functions on ordinary lists, sets, dicts and dataclasse
 each step. It uses none of the compiler's or the interpreter's rules for references and snapshots.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any

@@ -1,7 +1,5 @@
 """A cross-check that runs a model's process generators in lockstep with the atomic steps derived from them."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

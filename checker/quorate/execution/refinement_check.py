@@ -1,7 +1,5 @@
 """Native check that an execution, under a refinement mapping, is a behavior of the abstract model."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Step-by-step native replay of a recorded trace: the actions are as recorded, and the states are recomputed."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Replay of a saved counterexample against the current model, to decide whether it still reproduces."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The possible outcomes of replaying a saved counterexample."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import assert_never

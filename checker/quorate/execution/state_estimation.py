@@ -1,7 +1,5 @@
 """Matching of partially known steps against a model's transitions, for conformance checking and for replay."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any

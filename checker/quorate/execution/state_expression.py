@@ -3,8 +3,6 @@
 The compiler validates each expression first, so code outside the language is never evaluated.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 import sys

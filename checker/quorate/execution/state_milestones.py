@@ -1,7 +1,5 @@
 """The milestones of one state, for the explorer: the texts of the `@milestone` helpers that are true there."""
 
-from __future__ import annotations
-
 import sys
 from types import FrameType, FunctionType
 from typing import Any

@@ -3,8 +3,6 @@
 The recheck and the audit do not use this module, because they must stay independent of the searches.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate.data.trace import Fault

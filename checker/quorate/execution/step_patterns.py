@@ -1,7 +1,5 @@
 """Parsing of user-written step patterns such as `time_out(s1), ..., vote`, and their resolution against a model."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.data.errors import ParameterError, did_you_mean

@@ -1,7 +1,5 @@
 """The replay of one step in CPython, which records the statements that it runs and can stop before any of them."""
 
-from __future__ import annotations
-
 import ast
 import functools
 import warnings

@@ -1,7 +1,5 @@
 """The form of a model that a trace belongs to: with or without losses and history variables."""
 
-from __future__ import annotations
-
 from quorate.data.trace import Trace
 from quorate.language.derived.unmonitored import without_monitor
 from quorate.language.fair_loss import has_implicit_loss

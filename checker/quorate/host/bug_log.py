@@ -1,7 +1,5 @@
 """The log of bugs that optional work suppresses, with which Quorate's own tests detect them in any process."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from pathlib import Path

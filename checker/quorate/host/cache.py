@@ -1,7 +1,5 @@
 """The on-disk cache, whose entries are keyed by the question that they answer. Failures to write are ignored."""
 
-from __future__ import annotations
-
 import functools
 import json
 import os

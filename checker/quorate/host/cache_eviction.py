@@ -3,8 +3,6 @@
 No lock is needed: a run that loses an entry to another run has a cache miss.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import time

@@ -4,8 +4,6 @@ The limits of a process's cgroup and of all its ancestors apply. `/proc/self/cgr
 `/proc/self/mountinfo` locates its files (man 7 cgroups). In a container the ancestors may be invisible.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

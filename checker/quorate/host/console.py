@@ -1,7 +1,5 @@
 """Standard output and standard error on each operating system: encoding, escape sequences and closed pipes."""
 
-from __future__ import annotations
-
 import errno
 import io
 import os

@@ -4,8 +4,6 @@ Work without a central loop, such as building an SMT formula, can take minutes a
 `check_deadline` periodically, which finds the active deadline in a context variable.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Iterator

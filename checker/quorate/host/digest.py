@@ -1,7 +1,5 @@
 """SHA-256 digests for naming cache entries and generated code."""
 
-from __future__ import annotations
-
 import hashlib
 
 

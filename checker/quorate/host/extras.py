@@ -1,7 +1,5 @@
 """Optional dependencies, and the command that adds one to the running installation of Quorate."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from importlib.util import find_spec

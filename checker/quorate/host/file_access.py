@@ -1,7 +1,5 @@
 """Observation of the files that Python code opens, lists or tests."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import os

@@ -1,7 +1,5 @@
 """File names and file operations that differ between operating systems."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys

@@ -1,7 +1,5 @@
 """Read-only access to the history of a git repository, by plumbing commands, which ignore the user's settings."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

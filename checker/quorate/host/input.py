@@ -3,8 +3,6 @@
 Logs, traces, suites, baselines, adapters and models are all read here.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import stat

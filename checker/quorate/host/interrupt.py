@@ -5,8 +5,6 @@ as compilation, calls `abort_if_overdue` instead. One switch, `is_abortable`, de
 command and each `AbortableStep` start with it on, and `forbid_abort` turns it off once they have a result to lose.
 """
 
-from __future__ import annotations
-
 import signal
 import threading
 import time

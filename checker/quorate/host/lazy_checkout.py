@@ -1,7 +1,5 @@
 """A temporary checkout of a git revision, in which a file appears when Python code asks for it."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

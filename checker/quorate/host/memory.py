@@ -1,7 +1,5 @@
 """Portable memory statistics, and reserved address space that is backed by memory only as it is used."""
 
-from __future__ import annotations
-
 import ctypes
 import mmap
 import sys

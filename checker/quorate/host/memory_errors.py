@@ -1,7 +1,5 @@
 """Recognition of a lack of memory, which libraries report with many kinds of exception."""
 
-from __future__ import annotations
-
 import errno
 import sys
 

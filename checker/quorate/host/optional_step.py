@@ -1,7 +1,5 @@
 """The handling of errors in work that only illustrates or extends an answer, such as drawing a counterexample."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -10,8 +10,6 @@ An object with a method `__init_arguments__`, which returns positional and keywo
 receiver calls its `__init__` after all classes are complete.
 """
 
-from __future__ import annotations
-
 import copyreg
 import enum
 import functools

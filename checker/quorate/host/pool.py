@@ -1,7 +1,5 @@
 """A pool of worker processes whose jobs report progress and can be interrupted."""
 
-from __future__ import annotations
-
 import gc
 import sys
 from collections import deque

@@ -1,7 +1,5 @@
 """Child processes: starting them by fork or spawn, limiting their resources, and ending them with the parent."""
 
-from __future__ import annotations
-
 import gc
 import math
 import os

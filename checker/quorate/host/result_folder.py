@@ -1,7 +1,5 @@
 """The choice of the folder from which suites and proofs reuse results."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from pathlib import Path

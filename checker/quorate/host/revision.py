@@ -3,8 +3,6 @@
 A file is identified by the absolute path that it would have in the working tree.
 """
 
-from __future__ import annotations
-
 import difflib
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """Quoting of commands that the user can paste into a POSIX shell, PowerShell or cmd."""
 
-from __future__ import annotations
-
 import functools
 import re
 import shlex

@@ -4,8 +4,6 @@
 an `if __name__ == "__main__"` guard a second time.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import signal

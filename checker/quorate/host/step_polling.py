@@ -1,7 +1,5 @@
 """The polling and tracing of a model's interpreted code. Its loops and calls go through `tick`, which can stop it."""
 
-from __future__ import annotations
-
 import gc
 import io
 import itertools

@@ -1,7 +1,5 @@
 """The exchange of messages with a child process: its start-up, its errors, its exit and its time limit."""
 
-from __future__ import annotations
-
 import enum
 import math
 import time

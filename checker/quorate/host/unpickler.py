@@ -1,7 +1,5 @@
 """The receiving side of `pickler`: it rebuilds modules, classes and functions without rerunning user code."""
 
-from __future__ import annotations
-
 import abc
 import functools
 import io

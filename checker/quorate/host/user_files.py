@@ -1,7 +1,5 @@
 """The one function that writes files in a user's project: sources, baselines, traces and reports."""
 
-from __future__ import annotations
-
 import errno
 import os
 import shutil

@@ -1,7 +1,5 @@
 """The `@after_step` decorator, and the step bodies that end with a call of its methods."""
 
-from __future__ import annotations
-
 import ast
 import functools
 import itertools

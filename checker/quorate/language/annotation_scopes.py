@@ -7,8 +7,6 @@ Python keeps no record of these scopes as they were when the class was defined. 
 running frames, and the source shows whether they may have changed since. A doubtful name is an error.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import inspect

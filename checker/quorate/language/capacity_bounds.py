@@ -1,7 +1,5 @@
 """The source of the bound `Network(capacity=N, when_full="prune")`, by which results name it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.data.errors import Span

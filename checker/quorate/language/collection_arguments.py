@@ -1,7 +1,5 @@
 """Action arguments that range over a state collection (`job=queue`) or a table of constants (`edge=EDGES`)."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass

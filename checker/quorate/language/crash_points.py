@@ -1,7 +1,5 @@
 """The stop of a step right after one of its sends. `compiler/lowering/crash_points.py` is the compiled counterpart."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextvars import ContextVar
 

@@ -1,7 +1,5 @@
 """The `diagram_variables` declaration, a model's default choice of the state that sequence diagrams draw."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Annotations that control how traces and diagrams display a model: step titles, SQL and hidden variables."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Mapping, Sequence

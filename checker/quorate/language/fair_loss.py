@@ -10,8 +10,6 @@ it is, which loses no message, and in the model with `loss=True`. The second doe
 handler cannot neglect one message in favor of others.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Literal

@@ -3,8 +3,6 @@
 A state with more than N messages is *transient*. `compiler/lowering/late_messages.py` mirrors the bound in the IR.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

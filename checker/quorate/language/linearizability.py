@@ -6,8 +6,6 @@ pending operations that it includes. An invocation adds every configuration that
 return keeps those that agree with its result. The history is linearizable as long as one is left.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import re

@@ -1,7 +1,5 @@
 """The `milestone` decorator, which names a part of a violation in traces and diagrams."""
 
-from __future__ import annotations
-
 import ast
 import builtins
 import string

@@ -1,7 +1,5 @@
 """The keywords of a `Network` that parameters can override, as in `-p net.late=1`."""
 
-from __future__ import annotations
-
 import copy
 import enum
 from collections.abc import Iterable, Mapping

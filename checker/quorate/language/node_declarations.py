@@ -1,7 +1,5 @@
 """The declarations of node types, and the constant that names one node in a class body."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

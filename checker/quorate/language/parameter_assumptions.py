@@ -1,7 +1,5 @@
 """`Assume`: a condition on a model's parameters that restricts the scope of its parameterized proofs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -4,8 +4,6 @@
 generates a property that applies the rule to the model's variables, as if it were written in the class body.
 """
 
-from __future__ import annotations
-
 import ast
 import functools
 import inspect

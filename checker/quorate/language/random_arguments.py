@@ -1,7 +1,5 @@
 """`Random`: action arguments that are drawn from a probability distribution."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Refinement mappings (Abadi and Lamport 1991): `implements = refines(Voting, as_voting)`."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

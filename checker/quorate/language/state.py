@@ -1,7 +1,5 @@
 """States and transitions of the reference semantics."""
 
-from __future__ import annotations
-
 import enum
 import operator
 from collections.abc import Iterator, Mapping

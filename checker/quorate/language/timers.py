@@ -1,7 +1,5 @@
 """Discrete time: `Timer` variables and the generated `tick` action that counts them down."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Collection
 from types import FunctionType

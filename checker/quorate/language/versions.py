@@ -1,7 +1,5 @@
 """The `Version` declaration, for unbounded values of which only the order matters, and version allocation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Successor generation on one thread: expands blocks of states into batches of successors and counts the steps."""
 
-from __future__ import annotations
-
 import ctypes
 from collections.abc import Callable, Collection, Generator, Sequence
 from functools import reduce

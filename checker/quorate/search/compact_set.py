@@ -5,8 +5,6 @@ which any state so far differs from the first state, and some spare bits for tho
 equal rows and different states have different rows, so a set of rows gives the same IDs as a set of states.
 """
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import math

@@ -5,8 +5,6 @@ A state differs in few bits from its parent, and from the state before it. A con
 and the row form a *run*, and are moved together.
 """
 
-from __future__ import annotations
-
 from array import array
 
 from quorate.codegen.llvm.bit_loops import each_differing_word

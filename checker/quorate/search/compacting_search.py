@@ -1,7 +1,5 @@
 """A breadth-first search that moves its states into a `CompactSet` once they fill much memory."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, cast
 

@@ -1,7 +1,5 @@
 """Initial state enumeration by compiled code, for `@init` methods with too many choices to run in CPython."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The interface of all searches, with their common options, limits, clock and findings."""
 
-from __future__ import annotations
-
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Sequence, Set

@@ -4,8 +4,6 @@ Workers read only states that are already stored. Each batch carries a snapshot 
 sees the same batches, order and counts with any number of threads.
 """
 
-from __future__ import annotations
-
 import ctypes
 from collections.abc import Callable, Collection, Iterator
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ A variable whose values multiply from level to level is the usual cause: an unbo
 truncated, or a network that retains unread messages.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

@@ -3,8 +3,6 @@
 The compiled search is about a thousand times faster but stores no edges. This one builds the full state graph.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable
 from contextlib import suppress

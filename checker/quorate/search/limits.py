@@ -1,7 +1,5 @@
 """Resource limits of a search, and the exception raised when one is reached."""
 
-from __future__ import annotations
-
 import time
 import traceback
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """The options that every kind of search receives as a whole."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

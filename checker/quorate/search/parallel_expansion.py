@@ -5,8 +5,6 @@ no extra thread is needed, and none idles while there is work. There is no barri
 level is assigned as soon as all its states have been discovered.
 """
 
-from __future__ import annotations
-
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence

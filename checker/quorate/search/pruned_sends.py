@@ -4,8 +4,6 @@ Such a search has never explored that branch of its action, so a pass would say 
 separately, because one helper often makes all the sends of a model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple

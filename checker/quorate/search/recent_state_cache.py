@@ -1,7 +1,5 @@
 """A direct-mapped cache of recent successors, which catches most duplicates before they reach the visited set."""
 
-from __future__ import annotations
-
 import ctypes
 
 from quorate.host.memory import zeroed_array

@@ -4,8 +4,6 @@ Every trace is validated by running the model's own methods. A disagreement with
 Quorate, and raises InternalError.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The findings and counters of a search."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 
 from quorate.codegen.kernel_abi import ExpansionStop, StepResult

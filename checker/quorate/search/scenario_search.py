@@ -7,8 +7,6 @@ The subclass also has executions that can never complete the scenario. A finding
 therefore be rechecked: see `ScenarioRestriction.watched` and `ScenarioRestriction.is_incomplete`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 

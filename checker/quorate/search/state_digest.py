@@ -5,8 +5,6 @@ The digest is the sum of the states' hashes. Symmetric nodes are hashed by their
 `docs/decisions/0008-state-set-digest.md` for the differences that it cannot detect.
 """
 
-from __future__ import annotations
-
 import ctypes
 import time
 from collections.abc import Callable, Iterator

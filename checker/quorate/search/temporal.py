@@ -1,7 +1,5 @@
 """The phase of a check that decides the temporal properties, after the search has decided all others."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import closing
 from dataclasses import replace

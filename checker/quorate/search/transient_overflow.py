@@ -5,8 +5,6 @@ this is known only once a search takes it. The action then counts as code that d
 again. A model without such a step loses nothing, whereas a static test would cost many their proofs.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from typing import Any, cast

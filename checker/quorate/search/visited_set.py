@@ -1,7 +1,5 @@
 """The visited set: an append-only array of states with a hash index. It also serves as BFS queue and search tree."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
 from array import array

@@ -6,8 +6,6 @@ and zero means empty. Probing tries the other slots of the home's cache line, th
 compared, so a hash collision cannot lose a state.
 """
 
-from __future__ import annotations
-
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function
 from quorate.codegen.llvm.module import I32, I64, POINTER, VOID, Module, Value, bool_constant, i64
 from quorate.codegen.llvm.vectors import copy_and_compare

@@ -1,7 +1,5 @@
 """Cache entries for solver results, located without importing z3."""
 
-from __future__ import annotations
-
 import functools
 import os
 from pathlib import Path

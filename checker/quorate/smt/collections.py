@@ -1,7 +1,5 @@
 """Operations on symbolic sets, bags, sequences and maps of bounded size."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Creation of z3 contexts. z3's Python API crashes the process if it cannot allocate one."""
 
-from __future__ import annotations
-
 import z3
 
 from quorate.host.memory_errors import require_memory

@@ -1,7 +1,5 @@
 """SMT encoding of a model's states, transition relation and properties."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any

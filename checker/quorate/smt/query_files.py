@@ -1,7 +1,5 @@
 """Export of solver queries as SMT-LIB files, so that another solver can confirm z3's answers."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ z3's own printer writes names unchanged, so a variable `store` or an enum member
 Its output cannot be repaired, because the two then have the same text. It also writes operators that only z3 has.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Hashable, Sequence

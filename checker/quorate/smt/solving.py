@@ -1,7 +1,5 @@
 """Calls to z3 that respect a deadline and Ctrl-C."""
 
-from __future__ import annotations
-
 import math
 import signal
 import sys

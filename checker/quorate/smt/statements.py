@@ -3,8 +3,6 @@
 All paths are executed at once: each write is merged into the state under its path condition.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, assert_never

@@ -13,8 +13,6 @@
 | Seq | `BoundedSequence` |
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Symbolic values: Python structures with z3 terms at the leaves. `type_encodings` lists the shape for each type."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property

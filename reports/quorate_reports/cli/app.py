@@ -1,7 +1,5 @@
 """Dispatch of a command line to the command that it names."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

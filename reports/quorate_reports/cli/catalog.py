@@ -1,7 +1,5 @@
 """The installed models, by family and with their kind, as `quorate examples` and the protocol index list them."""
 
-from __future__ import annotations
-
 import functools
 import tomllib
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The registry of subcommands, whose modules are imported on demand."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from types import ModuleType
 from typing import Any

@@ -1,7 +1,5 @@
 """The `completion` command: Tab completion for bash, zsh and fish."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import Field, dataclass, fields

@@ -1,7 +1,5 @@
 """Static extraction of a model's parameter and property names, because Tab completion must not run user code."""
 
-from __future__ import annotations
-
 import ast
 import importlib.util
 from collections.abc import Iterator

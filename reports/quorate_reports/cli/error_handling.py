@@ -1,7 +1,5 @@
 """Top-level error handling: every failure becomes one message and an exit code, never a printed traceback."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import json

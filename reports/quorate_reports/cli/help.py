@@ -1,7 +1,5 @@
 """The `help` command, and the `--help` output of every command."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 from dataclasses import MISSING, Field, dataclass, fields

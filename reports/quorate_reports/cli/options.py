@@ -5,8 +5,6 @@ default selects its syntax: False makes it a flag, and `()` makes it repeatable.
 if it has a `merge` function. Help lists the common options first, then the others by `group`.
 """
 
-from __future__ import annotations
-
 import argparse
 import dataclasses
 import os

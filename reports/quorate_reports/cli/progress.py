@@ -1,7 +1,5 @@
 """Progress reporting on standard error: one updating line on a terminal, and otherwise only lines with news."""
 
-from __future__ import annotations
-
 import os
 import re
 import threading

@@ -1,7 +1,5 @@
 """Saving of counterexamples: the trace, its sequence diagram and the surrounding state graph."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The small, deliberately buggy models that `quorate new` writes and the playground offers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 STARTERS = {

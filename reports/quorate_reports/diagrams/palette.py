@@ -1,7 +1,5 @@
 """The fonts and the light and dark color themes of all diagrams and HTML reports."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 FONT = "system-ui,DejaVu Sans,Helvetica,Arial,sans-serif"

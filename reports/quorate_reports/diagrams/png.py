@@ -1,7 +1,5 @@
 """Rasterization of SVG diagrams to PNG, for issue trackers, chats and documents that do not accept SVG."""
 
-from __future__ import annotations
-
 import re
 from importlib import import_module
 

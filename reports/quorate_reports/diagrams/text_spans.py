@@ -1,7 +1,5 @@
 """Styled text spans for diagram annotations, and HTML escaping."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from quorate_reports.text.values import Change, LabeledValue

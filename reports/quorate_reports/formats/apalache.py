@@ -5,8 +5,6 @@ parameters, so they are written as constant variables. Quint's extra variables a
 Apalache type, so one file cannot serve both tools.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

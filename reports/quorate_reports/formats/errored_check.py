@@ -1,7 +1,5 @@
 """The report entry for a check that ended with an error instead of a verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

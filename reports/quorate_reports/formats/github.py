@@ -4,8 +4,6 @@ Annotations are workflow commands, such as `::error file=raft.py,line=3,col=5,ti
 step's output. All text from models and files is escaped so that it cannot inject commands.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import secrets

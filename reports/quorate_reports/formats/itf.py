@@ -6,8 +6,6 @@ a bag is the variant `Bag` around a map from elements to multiplicities. Quorate
 because the Rust crate `itf` accepts only strings there.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """The JSON form of the limits that stayed fixed in a search or a proof."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Escaping for GitHub Flavored Markdown, so that names and conditions are rendered exactly as they were written."""
 
-from __future__ import annotations
-
 import re
 
 from quorate_reports.text.values import printable

@@ -3,8 +3,6 @@
 A path is a tuple of names, such as `("start", "look(c1)")`: one for the initial state, and one for each step.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import OrderedDict

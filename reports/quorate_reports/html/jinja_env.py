@@ -1,7 +1,5 @@
 """Jinja rendering of self-contained HTML pages, with inline styles and scripts."""
 
-from __future__ import annotations
-
 import base64
 import functools
 import hashlib

@@ -1,7 +1,5 @@
 """The delivery semantics of a model's networks, which its parameters alone do not show."""
 
-from __future__ import annotations
-
 from quorate.data.trace import Trace
 from quorate.language.fair_loss import implicitly_lossy_networks
 from quorate.language.model import Model

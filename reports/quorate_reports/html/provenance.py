@@ -1,7 +1,5 @@
 """The origin of a report: the date, the versions of the tools, and the commit of the project."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, datetime
 from importlib import metadata

@@ -3,8 +3,6 @@
 Changes from the previous state are marked, down to the individual elements of collections.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal

@@ -1,7 +1,5 @@
 """A sequence diagram as a single column of steps, for screens that are too narrow for its lanes."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate_reports.diagrams.sequence.diagram_data import MessageArrow, SequenceDiagram

@@ -1,7 +1,5 @@
 """Sequence diagrams as inline SVG for HTML pages."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from markupsafe import Markup

@@ -1,7 +1,5 @@
 """View models for the HTML trace viewer: one view per step, with the violating step marked."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """The display width of a string in terminal columns."""
 
-from __future__ import annotations
-
 NARROW_SYMBOLS = "✓✗→←↺…·×●○─│"
 """The non-ASCII symbols that Quorate prints. Each is one column wide."""
 _DELETE_SYMBOLS = dict.fromkeys(map(ord, NARROW_SYMBOLS))

@@ -1,7 +1,5 @@
 """Styled, word-wrapped lines and tables, written to a terminal, a pipe or a string."""
 
-from __future__ import annotations
-
 import codecs
 import io
 import os

@@ -1,7 +1,5 @@
 """Condition coverage reports: a table of suspicious conditions, and an annotated source listing."""
 
-from __future__ import annotations
-
 import linecache
 from collections.abc import Iterable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The lines of a report that describe a covering search."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import replace
 

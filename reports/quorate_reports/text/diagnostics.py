@@ -1,7 +1,5 @@
 """Compiler-style rendering of a model's errors and warnings."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from quorate.data.errors import Diagnostic

@@ -5,8 +5,6 @@ the steps before and in the loop, in any order, to those of the other. Because t
 explanations must also agree. A missed equivalence only makes the report longer.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Wording for the difference between a counterexample to induction and the nearest reachable state."""
 
-from __future__ import annotations
-
 from quorate.data.trace import Trace
 from quorate_reports.text.values import Change, diff_states
 

@@ -1,7 +1,5 @@
 """Wording for the scope of a verdict: the parameter values that a proof covers, and the limits that stayed fixed."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """The property list of a check report, grouped into invariants, refinement, liveness and reachability."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The text report of a check: the verdict, then counterexamples or properties, then suggested commands."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

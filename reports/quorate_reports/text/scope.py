@@ -1,7 +1,5 @@
 """Report lines on the scope of a check: statistics, vacuous invariants, proofs, symmetry reduction and bounds."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Replacement of the generated action names in a result by the source lines that they come from."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass, replace
 from typing import Any

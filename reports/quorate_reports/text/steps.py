@@ -1,7 +1,5 @@
 """The step listing of a trace: one line per step, with its number, action call and assignments."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

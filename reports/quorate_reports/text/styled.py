@@ -1,7 +1,5 @@
 """Text with per-character styles, and word wrapping that preserves them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from itertools import groupby

@@ -1,7 +1,5 @@
 """The text report of a trace: its headline, its steps, and the explanation of the violation."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Callable, Mapping, Sequence

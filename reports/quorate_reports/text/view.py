@@ -1,7 +1,5 @@
 """The displayed projection of a trace's states: selected variables and user-supplied expressions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from itertools import accumulate

@@ -1,8 +1,6 @@
 """An independent cross-check of a search (`--audit`). CPython recomputes the steps and properties of the explored
 states, and z3 confirms through the SMT encoding that none of them violates an invariant reported to hold."""
 
-from __future__ import annotations
-
 import random
 import time
 from collections import Counter

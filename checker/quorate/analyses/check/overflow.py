@@ -4,8 +4,6 @@ The check starts again on a model whose networks prune when full. Pruning only r
 counts as enabled. So each counterexample of that model is also one of the declared model.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import replace

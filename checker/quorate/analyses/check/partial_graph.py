@@ -1,7 +1,5 @@
 """The search for a fair cycle among the first states of a model. Such a cycle is one of the whole graph too."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The search stops at the first violation, even in a state from which the scenario
 or witness found before the end of the scenario is rechecked in a separate search.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import closing
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The connection between a finished search and its recheck in plain Python, which must not import the search."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """The choice of advice for a large search. It needs only the model, so it is available while the search runs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from quorate.analyses.cover.refusals import first_plan, validate_cover_model

@@ -1,7 +1,5 @@
 """The choice of a strategy for a check, and its conflicts with other options."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, get_args

@@ -6,8 +6,6 @@ is older than those corrections, and a message about the file names them instead
 Add a row to `CORRECTIONS` when a change to Quorate alters the states, the properties or the resume key of a model.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Earlier releases shipped these statements without the copy, and compiled code ma
 stored searches and baselines of those releases valid. Quote no further model source here.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Container

@@ -4,8 +4,6 @@ An outcome is *taken* if a run of the model is known to have it, and *possible* 
 condition is decided if the bounds agree on both of its outcomes.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence, Set
 from typing import Any

@@ -4,8 +4,6 @@ That graph may have cycles that no run follows, so this takes real steps, in CPy
 fair: the caller must check that a lasso is fair and violates the property.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Those cells are always in the key, so no reduction changes the digest. Symmetric
 temporal properties takes the cells that these read, in the nodes of its local graph.
 """
 
-from __future__ import annotations
-
 import ctypes
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The second opinion on liveness by covering: random walks, which CPython completes to fair runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 

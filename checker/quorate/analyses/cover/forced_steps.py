@@ -8,8 +8,6 @@ the local state or is pruned. A *duty* is a fairness group, with the message (or
 loss, it is *due* if it needs no message, or one that is sent forever. A run *discharges* it by taking one of its steps.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping
 from functools import cache

@@ -4,8 +4,6 @@ If guards read a network, joins run on a *relaxed* model that lacks them. The ke
 are always those of the declared model.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The plan of the search that decides liveness, and the conditions under which it can do so."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext, suppress
 from dataclasses import replace
 

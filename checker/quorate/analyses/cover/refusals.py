@@ -1,7 +1,5 @@
 """The options, properties and code that the covering search cannot decide."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The sorting of a counterexample by round, so that one term ends before the next begins."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -19,8 +19,6 @@ handler set `done`. If the send of its message is unfair, a run can rest in the 
 done". If the send is fair too, both steps are forced, and the property holds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property

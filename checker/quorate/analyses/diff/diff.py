@@ -1,7 +1,5 @@
 """Comparison of the state graphs of two model versions, optionally through a refinement mapping."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from pathlib import Path

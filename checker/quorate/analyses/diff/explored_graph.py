@@ -1,7 +1,5 @@
 """The complete state graph of a model, as one side of a comparison."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from contextlib import ExitStack

@@ -4,8 +4,6 @@ Their packed states have different layouts. So each variable is replaced by a nu
 only the distinct values of the variables whose type differs are decoded.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Mapping
 from typing import Any

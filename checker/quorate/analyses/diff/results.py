@@ -1,7 +1,5 @@
 """The difference between two state graphs: its result types and its computation."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Protocol

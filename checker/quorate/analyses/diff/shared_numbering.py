@@ -1,7 +1,5 @@
 """Integer IDs for the states and transitions of two graphs, so that they can be compared as arrays."""
 
-from __future__ import annotations
-
 import numpy as np
 from numpy.typing import NDArray
 

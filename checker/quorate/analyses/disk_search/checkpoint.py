@@ -4,8 +4,6 @@ Actions and properties are numbered as in `compute_resume_key`. Site numbers may
 counts are stored under a stable key: the site's kind and its rank among the source spans of that kind.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

@@ -1,7 +1,5 @@
 """LLVM code generation for delta compression of sorted states: each state is XORed with its predecessor."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from quorate.codegen.llvm.builder import LLVMBuilder, MutableLocal, begin_function

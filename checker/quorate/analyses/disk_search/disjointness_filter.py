@@ -5,8 +5,6 @@ values of small variables. In many protocols it nearly determines the BFS depth.
 so duplicate detection can skip any visited file whose profile hashes are disjoint from those of the new level.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

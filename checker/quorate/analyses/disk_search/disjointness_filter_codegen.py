@@ -1,7 +1,5 @@
 """LLVM code generation for the profile hashes of `quorate.analyses.disk_search.disjointness_filter`."""
 
-from __future__ import annotations
-
 from quorate.codegen.llvm.builder import begin_function
 from quorate.codegen.llvm.module import I64, POINTER, Module, bool_constant, i64
 from quorate.codegen.packing.layout import WORD

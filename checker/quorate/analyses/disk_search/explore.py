@@ -1,7 +1,5 @@
 """The entry point of a disk search: it opens the directory, sets up symmetry reduction and builds the result."""
 
-from __future__ import annotations
-
 import errno
 import time
 from concurrent.futures import Executor, ThreadPoolExecutor

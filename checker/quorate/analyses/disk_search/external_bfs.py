@@ -3,8 +3,6 @@
 An executor builds each level from the previous one with the two tasks of `quorate.analyses.disk_search.tasks`.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from concurrent.futures import Executor

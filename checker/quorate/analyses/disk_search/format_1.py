@@ -4,8 +4,6 @@ The unpickler runs no stored code: it builds only allowlisted classes and discar
 fingerprints, so the stored IR is compared with the current IR instead.
 """
 
-from __future__ import annotations
-
 import enum
 import io
 import pickle

@@ -1,7 +1,5 @@
 """Pickling of compiled models for worker processes that cannot import the user's model."""
 
-from __future__ import annotations
-
 import enum
 import io
 import pickle

@@ -1,7 +1,5 @@
 """The reason why a stored search cannot resume: it is another search, the model was edited, or Quorate changed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.analyses.compatibility.corrections import CORRECTIONS, describe_corrections, missing_corrections

@@ -1,7 +1,5 @@
 """The lock that restricts a search directory to one search at a time."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -3,8 +3,6 @@
 Such a directory is compared using the method that wrote it, and is then upgraded to the current fingerprints.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import dataclasses

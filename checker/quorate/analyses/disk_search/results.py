@@ -1,7 +1,5 @@
 """Queries over the stored levels of a disk search: counts, samples, membership and trace reconstruction."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from operator import add

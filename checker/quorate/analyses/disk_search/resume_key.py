@@ -6,8 +6,6 @@ separately. The key does not depend on how Quorate compiles or searches, except 
 that concern the model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

@@ -6,8 +6,6 @@ transactions contain a statement that could raise one. Releases up to 1.6.0 chec
 constraint drops.
 """
 
-from __future__ import annotations
-
 from quorate.analyses.disk_search.results import StoredLevels, split_level
 from quorate.analyses.disk_search.state_files import StateFileReader
 from quorate.analyses.disk_search.task_kernel import ArrayExpander, TaskConfig, get_engine

@@ -4,8 +4,6 @@
 `levels.json` holds the latest `Checkpoint`. The other files hold states.
 """
 
-from __future__ import annotations
-
 import errno
 import json
 import os

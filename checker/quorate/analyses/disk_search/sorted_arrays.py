@@ -1,8 +1,6 @@
 """NumPy wrappers around the compiled functions that sort, merge and compress arrays of packed states. An array has one
 row of `words` u64 values per state."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import heapq

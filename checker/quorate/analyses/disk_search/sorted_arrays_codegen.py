@@ -3,8 +3,6 @@
 States are compared lexicographically, with the first word most significant. A *sorted* array has no duplicates.
 """
 
-from __future__ import annotations
-
 from quorate.codegen.llvm.builder import MutableLocal, begin_function
 from quorate.codegen.llvm.module import I32, I64, POINTER, VOID, BasicBlock, Function, Module, Value, i64
 from quorate.codegen.llvm.vectors import have_common_word

@@ -6,8 +6,6 @@ and a footer with the state count, page size, page count and words per state.
 File names are never reused, so a task that runs twice or outlives its search cannot overwrite anything.
 """
 
-from __future__ import annotations
-
 import os
 import struct
 import tempfile

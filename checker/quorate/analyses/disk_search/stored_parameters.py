@@ -1,7 +1,5 @@
 """The parameter values of a stored search, which replace a model's defaults when that search resumes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ An upgrade may edit a model that ships with Quorate, which changes the resume ke
 The search then continues with the earlier release's text, provided that this text reproduces the stored key.
 """
 
-from __future__ import annotations
-
 import ast
 from contextlib import suppress
 from functools import partial

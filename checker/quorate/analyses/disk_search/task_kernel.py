@@ -1,7 +1,5 @@
 """The configuration and compiled code that a worker needs to run the tasks of a disk search."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import os

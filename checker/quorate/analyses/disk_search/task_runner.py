@@ -1,7 +1,5 @@
 """Running tasks on a `concurrent.futures` executor while polling for limits and interrupts."""
 
-from __future__ import annotations
-
 import pickle
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence

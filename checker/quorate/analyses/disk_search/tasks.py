@@ -4,8 +4,6 @@
 removes visited states. Tasks can run on any worker, in any order, and again if a result is lost.
 """
 
-from __future__ import annotations
-
 import ctypes
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 Each round gives every search of the plan a slice of time, and the slices double from round to round.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 import time

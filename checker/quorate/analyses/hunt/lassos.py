@@ -4,8 +4,6 @@ A lasso needs the state graph, which neither random walks nor a novelty search b
 exhaustively, and raises one parameter at a time much further than a hunt for a safety violation does.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Collection, Sequence
 

@@ -1,7 +1,5 @@
 """The covering searches with more rounds than a suite has. Some real bugs in Raft need six terms."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 

@@ -4,8 +4,6 @@ It reaches depths that an exhaustive search cannot, but it is incomplete: findin
 & Geffner, "Width and serialization of classical planning problems", ECAI 2012.
 """
 
-from __future__ import annotations
-
 import ctypes
 import itertools
 import time

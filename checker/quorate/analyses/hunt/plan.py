@@ -1,7 +1,5 @@
 """The plan of a hunt: which strategy to run at which parameter values."""
 
-from __future__ import annotations
-
 import enum
 import itertools
 from collections.abc import Collection, Mapping, Sequence

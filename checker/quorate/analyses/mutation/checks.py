@@ -1,7 +1,5 @@
 """The checks that can kill a mutant: searches, scenarios and simulations."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass, replace
 from enum import Enum

@@ -1,7 +1,5 @@
 """A change to one source file, which is part of the results of `mutate` and `mend`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The source of a model's user-written methods, which mutants and repairs edit."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 from collections.abc import Container, Iterable, Iterator

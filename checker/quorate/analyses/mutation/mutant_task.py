@@ -1,7 +1,5 @@
 """The work of a child process: import one mutant, and run checks on it until one kills it."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The operators adapt DeMillo, Lipton and Sayward, "Hints on test data selection" 
 negated guard, a skipped write, an off-by-one error, two swapped nodes.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 from dataclasses import dataclass

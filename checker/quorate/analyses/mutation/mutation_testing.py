@@ -1,7 +1,5 @@
 """Mutation testing: check each mutant in a child process and compute the fraction that the checks kill."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections import deque

@@ -1,7 +1,5 @@
 """Rewrites of single expressions, shared by candidate repairs and by the mutants of `quorate mutate`."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple

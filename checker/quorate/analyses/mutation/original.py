@@ -1,7 +1,5 @@
 """The results of the checks on the unmutated models, with which mutants are compared."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """The checks with which `quorate mutate SUITE` tries to kill each mutant."""
 
-from __future__ import annotations
-
 import inspect
 import os
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """The assembly of a proof's result from its best attempt."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The outcome of one attempt at a proof, and its conversion to a `ProofResult`."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Inductive proofs of the invariants in a separate process, during or after an explicit-state search."""
 
-from __future__ import annotations
-
 import dataclasses
 import time
 from collections.abc import Iterator, Mapping, Sequence

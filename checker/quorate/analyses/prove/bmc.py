@@ -4,8 +4,6 @@ It suits models whose state space is too large to enumerate. See Biere, Cimatti,
 without BDDs", TACAS 1999.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import time
 from collections.abc import Callable, Iterator, Sequence

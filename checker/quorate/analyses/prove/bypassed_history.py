@@ -4,8 +4,6 @@ An edit that assigns a variable directly leaves the history behind. A lemma that
 although the protocol may be correct.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ One work budget covers all its stages: the search for parameter values at which 
 goals, and lemma inference for uses of None.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import islice

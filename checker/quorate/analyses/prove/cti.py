@@ -1,7 +1,5 @@
 """Native replay of solver counterexamples, and diagnosis of counterexamples to induction (CTIs)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Explicit-state search for a failing step, used when a proof does not rule one out."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

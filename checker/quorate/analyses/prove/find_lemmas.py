@@ -1,7 +1,5 @@
 """`find_lemmas`: the public entry point for inductive invariant inference."""
 
-from __future__ import annotations
-
 import dataclasses
 import time
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """The constants that keep a proof at one size, each with the edit that turns it into a parameter."""
 
-from __future__ import annotations
-
 from quorate.data.errors import Diagnostic
 from quorate.language.code_analysis.constant_reads import LiteralConstant, constant_reads, model_constants
 from quorate.language.model import Model

@@ -1,7 +1,5 @@
 """The selection of a proof's goals, and of the invariants and lemmas that may serve as its hypotheses."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress

@@ -4,8 +4,6 @@ Induction covers the steps that succeed. An ordinary failure ends the execution,
 assumption. A failing history update ends nothing in the model without history, whose later states would be unproved.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from quorate.data.proof_results import ProofResult

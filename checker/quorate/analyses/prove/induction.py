@@ -1,7 +1,5 @@
 """The Houdini loop for k-induction: find the largest mutually inductive set of properties, and diagnose the rest."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """Searches for a run that violates a lemma. z3 is slow to give up on a false one, and cannot show that it is false."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The options of a proof."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The search for nearby parameter values at which a claim is false, and for an `Assume` that excludes them."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence

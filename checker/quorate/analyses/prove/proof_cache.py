@@ -4,8 +4,6 @@ A model instance has one entry, keyed by its IR. That IR does not determine the 
 claims nothing about them. The scope of a parameterized proof has a second entry, keyed by the parametric IR.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import itertools
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Lazy explicit-state searches that support proofs by classifying CTIs and finding real violations."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Container, Sequence
 from contextlib import ExitStack, suppress

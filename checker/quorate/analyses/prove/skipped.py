@@ -1,7 +1,5 @@
 """The searches that decide the properties that a proof skips, at the given parameters."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Counterexamples to a proof obligation in a small instance of a model."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import itertools

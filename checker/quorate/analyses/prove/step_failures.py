@@ -4,8 +4,6 @@ The induction only covers steps that succeed. A failing `assert`, a value out of
 be an unstated assumption.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from functools import partial
 

@@ -5,8 +5,6 @@ if it never has to wait for its goal. The rule only withdraws a pass. A query th
 place, but an interrupted test makes the result inconclusive.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Worker processes that answer solver queries in parallel. A worker that overruns its timeout is killed."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext

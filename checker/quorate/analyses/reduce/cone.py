@@ -5,8 +5,6 @@ the cone. Any other action changes nothing in it. The slice therefore reaches th
 model, after the same least number of steps, provided that no removed code fails.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterator
 from dataclasses import replace

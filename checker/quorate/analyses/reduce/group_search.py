@@ -1,7 +1,5 @@
 """The search for one group of properties: in their slice, and with dead cells swept if the search is large."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import closing, suppress

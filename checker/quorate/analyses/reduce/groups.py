@@ -1,7 +1,5 @@
 """Grouping of properties by their cone of influence."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

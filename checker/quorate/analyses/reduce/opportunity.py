@@ -1,7 +1,5 @@
 """Detection of the properties for which `--reduce` would remove something."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from quorate.analyses.reduce.groups import group_by_cone

@@ -1,7 +1,5 @@
 """A check with automatic reduction: one search per cone of influence, and the combination of their results."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from dataclasses import astuple, replace

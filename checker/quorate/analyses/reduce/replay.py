@@ -1,7 +1,5 @@
 """Replay of a reduced search's traces: CPython takes the same actions in the full model."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import pairwise
 

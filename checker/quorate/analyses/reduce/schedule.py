@@ -7,8 +7,6 @@ All times here are nominal: they are computed from counts of steps and of z3's r
 rules in use, and so the state counts, therefore do not depend on the machine's speed or load.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Sequence

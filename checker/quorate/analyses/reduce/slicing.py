@@ -1,7 +1,5 @@
 """The slice of a system: a smaller system over a cone of influence, and the projection of states onto it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The IR constructs for which slicing is known to be exact. A system with any other construct is not sliced."""
 
-from __future__ import annotations
-
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import walk_ir
 from quorate.compiler.ops import OPERATORS

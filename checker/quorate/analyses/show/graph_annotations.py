@@ -1,7 +1,5 @@
 """Annotation of an explored state space with flags for initial, terminal and violating states, traces and lassos."""
 
-from __future__ import annotations
-
 from collections import deque
 from itertools import pairwise
 

@@ -5,8 +5,6 @@ maximal if it is infinite or ends in a state with no enabled step. No fairness i
 violation avoids it, even a step that changes nothing. The continuation of a pruned or failing step is unknown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 

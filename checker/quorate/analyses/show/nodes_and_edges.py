@@ -1,7 +1,5 @@
 """Construction of the nodes and edges of a state graph: one per state and step, or grouped by expression values."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """State graphs as plain data, independent of engines and models. Values are encoded as in `quorate.data.trace`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """A search that samples random walks instead of visiting every state."""
 
-from __future__ import annotations
-
 import random
 import sys
 import time

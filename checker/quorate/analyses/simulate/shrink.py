@@ -1,7 +1,5 @@
 """Shrinking of counterexamples found by random walks, most of whose steps are irrelevant to the failure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace

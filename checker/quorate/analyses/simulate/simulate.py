@@ -1,7 +1,5 @@
 """`simulate`: property checking on random walks, for models too large to explore exhaustively."""
 
-from __future__ import annotations
-
 import math
 import random
 import time

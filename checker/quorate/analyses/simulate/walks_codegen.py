@@ -5,8 +5,6 @@ walk has its own random generator, seeded from the global seed and the walk's nu
 walks and can be replayed alone.
 """
 
-from __future__ import annotations
-
 import enum
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The edits that an update of a baseline accepts, apart from the lost claims."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from quorate.analyses.suite.baseline.lock_file import CheckRecord

@@ -1,7 +1,5 @@
 """The answer of a suite run: whether the models are verified, broken or undecided."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import StrEnum
 

@@ -3,8 +3,6 @@
 It informs a reviewer. Only the baseline in the working tree affects the exit code.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace

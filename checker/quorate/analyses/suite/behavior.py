@@ -1,7 +1,5 @@
 """A baseline difference described as behavior: the changed actions, and executions that only one version has."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The kinds of check that a suite can list, each with its expected result. `runner` executes them."""
 
-from __future__ import annotations
-
 import fnmatch
 from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass, field, replace

@@ -1,7 +1,5 @@
 """Claims: what a check has established about a property, with the whole scope of that statement."""
 
-from __future__ import annotations
-
 import ast
 import hashlib
 import re

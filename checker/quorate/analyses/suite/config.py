@@ -1,7 +1,5 @@
 """Parsing of suite files (`quorate.toml`), which list checks and their expected results."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """The schema of a `[[check]]` table: the allowed keys and a parser for the value of each."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 

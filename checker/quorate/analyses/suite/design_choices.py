@@ -4,8 +4,6 @@ A check that violates one runs again without it, so that the rule cannot hide a 
 exit code 10, until the suite file waives the rule.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 

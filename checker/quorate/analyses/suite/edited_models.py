@@ -3,8 +3,6 @@
 An edit that changes nothing at the sizes of the suite's checks may still break the model at other sizes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 Up to version 1.6, the name of an instance had the former names of its nodes (see `NodeType.former_prefix`).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from contextlib import suppress

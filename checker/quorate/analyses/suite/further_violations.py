@@ -1,7 +1,5 @@
 """The violations that a check finds although its verdict does not depend on them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The hunt for a bug behind a lost proof or an edit, at parameter values that the suite does not search."""
 
-from __future__ import annotations
-
 import json
 import pickle
 import time

@@ -3,8 +3,6 @@
 That format counted a counterexample's states (`trace`) instead of its `steps`, and called `--only` `--invariant`.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Facts about a check's model instance that reports need, in a form that a worker process can return."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Mapping
 from dataclasses import dataclass, field

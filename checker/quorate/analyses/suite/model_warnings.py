@@ -1,7 +1,5 @@
 """The warnings about a model's source that a suite reports."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from quorate.compiler.build import ModelBuild

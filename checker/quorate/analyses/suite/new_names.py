@@ -1,7 +1,5 @@
 """The guess which parameters, variables, actions and properties an edit has renamed. The caller must confirm it."""
 
-from __future__ import annotations
-
 import ast
 import difflib
 import re

@@ -1,7 +1,5 @@
 """The top-level keys of a suite file that supply what the summary cannot derive from results."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

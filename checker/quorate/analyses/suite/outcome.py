@@ -1,7 +1,5 @@
 """The outcome of one check of a suite, and its comparison with the result that the suite expects."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 

@@ -4,8 +4,6 @@ Several bounds usually prune a search, and only a larger search shows which of t
 only after the check has passed with it.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import defaultdict

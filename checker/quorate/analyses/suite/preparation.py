@@ -1,7 +1,5 @@
 """The preparation of a suite for a run: one uniquely named check for each point of a parameter sweep."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Sequence
 from contextlib import suppress

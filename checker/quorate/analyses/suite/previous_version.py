@@ -1,7 +1,5 @@
 """The previous version of a suite's models: that of `--base`, or else of the last commit that changed the baseline."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import cache, cached_property, partial

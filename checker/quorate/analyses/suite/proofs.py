@@ -1,7 +1,5 @@
 """Execution of a suite's proofs, which have the same results as the `quorate prove` commands that reproduce them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 

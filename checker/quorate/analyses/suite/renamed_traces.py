@@ -3,8 +3,6 @@
 The file keeps its names. Git shows a renaming until the baseline is updated, and then the trace's claim records it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

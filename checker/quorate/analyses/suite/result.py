@@ -1,7 +1,5 @@
 """The result of running suites."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Self

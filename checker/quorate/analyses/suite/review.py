@@ -1,7 +1,5 @@
 """The review of a run against the baselines of its suites."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

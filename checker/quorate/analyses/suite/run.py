@@ -1,7 +1,5 @@
 """`run_suite`: load suites, run their checks, compare the results with the baselines, and decide the answer."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace

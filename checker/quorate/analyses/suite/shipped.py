@@ -1,7 +1,5 @@
 """Lookup of the suites that ship with the bundled protocols."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from importlib.util import find_spec

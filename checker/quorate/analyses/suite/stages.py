@@ -1,7 +1,5 @@
 """The stages of `run_suite`: run the checks, follow up on them, judge the outcomes, and explain the result."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace

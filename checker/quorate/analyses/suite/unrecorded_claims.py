@@ -3,8 +3,6 @@
 The revision's checks are not run again. They are assumed to have passed, with the evidence that they have now.
 """
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 

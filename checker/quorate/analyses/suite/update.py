@@ -1,7 +1,5 @@
 """The update of a baseline after a verified run, which loses no record of another check or of a concurrent run."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 

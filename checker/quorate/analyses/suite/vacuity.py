@@ -1,7 +1,5 @@
 """The invariants that cannot fail in any configuration of a suite, and that therefore pass for lack of scope."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

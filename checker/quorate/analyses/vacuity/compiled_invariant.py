@@ -1,7 +1,5 @@
 """An invariant paired with its IR, the input of the validity check."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Random states refute most conditions. z3 decides the rest, and only its `unsat` 
 `within` bounds are ignored: that admits more states, so it can hide a valid condition but never invent one.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable, Iterator, Sequence

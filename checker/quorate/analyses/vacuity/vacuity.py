@@ -1,7 +1,5 @@
 """Find the properties that cannot fail at a model's parameter values, and the parameters that would change that."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace

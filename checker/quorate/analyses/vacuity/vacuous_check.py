@@ -6,8 +6,6 @@ The rule decides the exit code, so it applies with all options. It is cheap, bec
 may fail, and a few random states show that for most invariants.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable, Sequence

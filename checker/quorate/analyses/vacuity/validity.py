@@ -1,7 +1,5 @@
 """Cached validity checks of invariants, run in a child process. A valid invariant holds in every type-correct state."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING

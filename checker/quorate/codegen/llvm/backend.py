@@ -3,8 +3,6 @@
 Importing this module raises UsageError on a platform where llvmlite is missing or does not load.
 """
 
-from __future__ import annotations
-
 import functools
 import os
 import platform

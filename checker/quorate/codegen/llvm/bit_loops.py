@@ -1,7 +1,5 @@
 """Code generation for loops over the set bits of a word, and over the nonzero words of a sparse array."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 

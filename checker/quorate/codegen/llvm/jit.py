@@ -7,8 +7,6 @@ llvmlite does not report unresolved symbols, and calling one would crash, so com
 memory functions and the Windows stack probe.
 """
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import os

@@ -3,8 +3,6 @@
 The initializers are compiled from the same IR as the code that the tables replace, so the two cannot disagree.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -4,8 +4,6 @@
 line of text as soon as it is emitted.
 """
 
-from __future__ import annotations
-
 from typing import Literal, NamedTuple
 
 I1, I8, I16, I32, I64 = "i1", "i8", "i16", "i32", "i64"

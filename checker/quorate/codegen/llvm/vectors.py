@@ -3,8 +3,6 @@
 The playground's `wasm/intrinsics.py` implements the ones that the WebAssembly back end needs.
 """
 
-from __future__ import annotations
-
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.module import I1, VOID, Value
 from quorate.codegen.llvm.words import WordArray, is_unrolled

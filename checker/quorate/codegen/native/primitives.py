@@ -12,8 +12,6 @@ all else takes 32. Native code means what it means in Python, with these differe
 An exception in a callback unwinds the native code, and reaches its Python caller.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Annotated, Any

@@ -1,10 +1,7 @@
 """Loaded native code with its memory, and Python's view of the objects in it."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
-import inspect
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
@@ -15,6 +12,7 @@ from quorate.codegen.native.primitives import CHUNK_WORDS, HEAP, LARGE_BLOCK, He
 from quorate.codegen.native.signatures import annotations_of, class_of, field_of, last_argument, size_of, words_in
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.host.memory import HUGE_PAGE, ReservedMemory, reservable_memory
+from quorate.host.signatures import signature_of
 
 WORD = ctypes.c_uint64
 MAX_HEAP_BYTES = 8 << 32
@@ -170,7 +168,7 @@ class NativeProgram:
                 self.abort(error)
                 return 0
 
-        parameters = inspect.signature(function).parameters
+        parameters = signature_of(function).parameters
         self._callbacks.append(ctypes.CFUNCTYPE(WORD, *[WORD] * len(parameters))(guarded))
         return ctypes.cast(self._callbacks[-1], ctypes.c_void_p).value or 0
 

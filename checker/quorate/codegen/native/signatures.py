@@ -1,7 +1,5 @@
 """The static types of native code, which are its annotations."""
 
-from __future__ import annotations
-
 import functools
 import types
 import typing

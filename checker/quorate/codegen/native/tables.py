@@ -1,7 +1,5 @@
 """Hash tables and bitsets for native code."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 

@@ -1,7 +1,5 @@
 """Translation of native Python (`primitives.py`) to LLVM IR. Any other syntax is a TypeError."""
 
-from __future__ import annotations
-
 import ast
 import builtins
 import dataclasses

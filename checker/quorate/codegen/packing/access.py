@@ -4,8 +4,6 @@ In *register form*, a bool is an i1. An integer, the rank of a node or enum memb
 value is an i64. A wide value is a pointer to its words, which must not be written while the value is in use.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate.codegen.llvm.builder import LLVMBuilder

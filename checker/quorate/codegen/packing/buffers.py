@@ -1,7 +1,5 @@
 """Packed states as arrays of words: conversion to and from integers, and the capacity of buffers."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 

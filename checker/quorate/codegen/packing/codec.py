@@ -1,7 +1,5 @@
 """Conversion between Python states and packed states, used only for the inputs and results of a search."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Read footprints: the state bits that an IR subtree depends on, tracked per message type for message bitsets."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

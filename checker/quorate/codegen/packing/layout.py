@@ -5,8 +5,6 @@ values. A *wide* type occupies whole words. No narrow value straddles a word bou
 use the spare bits in the last word of a wide set.
 """
 
-from __future__ import annotations
-
 import functools
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Code generation for the rank of a value, its position among all values of its type, and for the inverse."""
 
-from __future__ import annotations
-
 from quorate.codegen.llvm.builder import LLVMBuilder
 from quorate.codegen.llvm.lookup_tables import has_initializer, table_initializer
 from quorate.codegen.llvm.module import I64, Value, i64

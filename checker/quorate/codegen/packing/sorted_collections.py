@@ -4,8 +4,6 @@ Occupied slots come first, in element order. Insertion and removal are emitted a
 because models use them in many places.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import reduce

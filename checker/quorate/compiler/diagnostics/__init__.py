@@ -4,8 +4,6 @@ Read `entry` first: it defines the format of the entries, which the other module
 lists its own entries: see `quorate.extension_table.DIAGNOSTICS`.
 """
 
-from __future__ import annotations
-
 from quorate.compiler.diagnostics.declarations import DECLARATION_ERRORS
 from quorate.compiler.diagnostics.entry import Entry
 from quorate.compiler.diagnostics.history import HISTORY_ERRORS

@@ -1,7 +1,5 @@
 """Catalog entries for errors in model files and declarations (Q0xx)."""
 
-from __future__ import annotations
-
 from quorate.compiler.diagnostics.entry import Entry
 
 DECLARATION_ERRORS = (

@@ -1,7 +1,5 @@
 """The entry type of the diagnostics catalog, and the source code shared by its examples."""
 
-from __future__ import annotations
-
 import textwrap
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Generator of docs/reference/errors.md from the diagnostics catalog, run by `make docs`."""
 
-from __future__ import annotations
-
 import sys
 
 from quorate.compiler.builtin_hints import FUNCTION_HINTS, MODULE_HINTS

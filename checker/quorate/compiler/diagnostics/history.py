@@ -1,7 +1,5 @@
 """Catalog entries for history variables."""
 
-from __future__ import annotations
-
 from quorate.compiler.diagnostics.entry import Entry
 
 HISTORY_ERRORS = (

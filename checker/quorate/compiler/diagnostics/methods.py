@@ -1,7 +1,5 @@
 """Catalog entries for errors in the declarations of actions, properties and other methods (Q6xx)."""
 
-from __future__ import annotations
-
 from quorate.compiler.diagnostics.entry import Entry
 
 METHOD_ERRORS = (

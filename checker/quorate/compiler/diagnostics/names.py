@@ -1,7 +1,5 @@
 """Catalog entries for unsupported constructs (Q1xx) and for errors in names and calls (Q2xx)."""
 
-from __future__ import annotations
-
 from quorate.compiler.diagnostics.entry import Entry
 
 CONSTRUCT_ERRORS = (

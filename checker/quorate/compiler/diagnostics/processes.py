@@ -1,7 +1,5 @@
 """Catalog entries for errors in processes, the generator methods that are split into steps at each `yield`."""
 
-from __future__ import annotations
-
 from quorate.compiler.diagnostics.entry import Entry
 
 QUEUE_MODEL = """\

@@ -1,7 +1,5 @@
 """Catalog entries for constructs that a parameterized proof cannot encode (Q8xx)."""
 
-from __future__ import annotations
-
 from quorate.compiler.diagnostics.entry import Entry
 
 PROOF_ERRORS = (

@@ -1,7 +1,5 @@
 """Catalog entries for errors in types (Q3xx), loops (Q4xx) and writes to the state (Q5xx)."""
 
-from __future__ import annotations
-
 from quorate.compiler.diagnostics.entry import Entry
 
 TYPE_ERRORS = (

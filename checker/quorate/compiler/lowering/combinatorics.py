@@ -1,7 +1,5 @@
 """The finite iterators of `itertools`, as the clauses of a comprehension."""
 
-from __future__ import annotations
-
 import ast
 import itertools
 from dataclasses import dataclass

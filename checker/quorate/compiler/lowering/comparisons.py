@@ -1,7 +1,5 @@
 """Lowering of comparisons, including chained ones."""
 
-from __future__ import annotations
-
 import ast
 import math
 

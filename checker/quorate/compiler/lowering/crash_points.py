@@ -1,7 +1,5 @@
 """Lowering of `run_until_send`: each send counts down a local, and leaves the step when that reaches zero."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Callable
 

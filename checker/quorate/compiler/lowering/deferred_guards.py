@@ -15,8 +15,6 @@ same outcome in every order, which also keeps the symmetry. Compare it with the 
 A loop that one order prunes and another disables stays in CPython, since deadlock and fairness need both outcomes.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

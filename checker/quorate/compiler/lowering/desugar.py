@@ -1,7 +1,5 @@
 """Desugaring of `match`, multiple assignment, starred displays and mutating methods into simpler syntax."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Callable, Container
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Lowering of the statements that bind a local to a `LocalDict`, and of `counts[key] += 1`."""
 
-from __future__ import annotations
-
 import ast
 
 from quorate.compiler import ir

@@ -1,7 +1,5 @@
 """Lowering of the operations that read a `LocalDict`: lookups, `in`, `len`, iteration and methods."""
 
-from __future__ import annotations
-
 import ast
 from dataclasses import replace
 from typing import assert_never

@@ -1,7 +1,5 @@
 """Recognition and lowering of the expressions that yield a `LocalDict`: a name, `Counter(...)`, or a view of one."""
 
-from __future__ import annotations
-
 import ast
 from collections import Counter
 from dataclasses import replace

@@ -4,8 +4,6 @@ The length of a map follows from its type, yet `len(self.nested[key])` raises fo
 to a temporary first. An operand that cannot fail leaves no trace in the IR.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

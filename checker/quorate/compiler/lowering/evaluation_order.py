@@ -1,7 +1,5 @@
 """The part of a statement or expression that Python evaluates first, which can therefore be moved before it."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Lowering of the `if` filters of a comprehension, which may bind names with `:=`."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from dataclasses import replace

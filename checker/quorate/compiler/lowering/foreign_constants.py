@@ -3,8 +3,6 @@
 The compiler has no type for such a constant, so CPython would run the comparison, and always find it false.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The result of a helper that returns a generator expression. It has no value in the IR, but a loop can inline it."""
 
-from __future__ import annotations
-
 import ast
 
 from quorate.compiler import ir

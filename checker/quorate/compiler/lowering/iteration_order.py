@@ -5,8 +5,6 @@ multisets, which includes a loop with independent iterations, and a quantifier t
 code visit a set in one fixed order, and may symmetry reduction permute the nodes that a loop visits.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import itertools

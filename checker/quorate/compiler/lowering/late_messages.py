@@ -4,8 +4,6 @@ An action gets a guard before each send and another at its end. The `require`s b
 whether the step is enabled, and a pruned step never overflows the network.
 """
 
-from __future__ import annotations
-
 from quorate.compiler import ir
 from quorate.compiler.lowering.coercion import BOOL
 from quorate.compiler.lowering.collections import length_of

@@ -4,8 +4,6 @@ Expressions of the IR have no effects. An effect that Python evaluates before an
 an assignment before that statement.
 """
 
-from __future__ import annotations
-
 import ast
 
 from quorate.compiler.lowering.assignments import mutating_helper

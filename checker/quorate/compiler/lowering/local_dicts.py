@@ -4,8 +4,6 @@ The IR has only total maps, so none of these is a value. Each is stored in ordin
 the supported uses. Any other use is refused where it lowers the name.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate.compiler import ir

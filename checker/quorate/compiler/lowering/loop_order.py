@@ -1,7 +1,5 @@
 """Whether the iterations of a loop can run in any order. The analysis is sound but incomplete."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections import Counter

@@ -1,7 +1,5 @@
 """Errors and hints for unsupported ways to modify a value: `del`, slice assignment and mutating a local."""
 
-from __future__ import annotations
-
 import ast
 
 from quorate.compiler import builtin_hints

@@ -1,7 +1,5 @@
 """Lowering of `next`, as a loop that ends at its first element, or as a pick from a set."""
 
-from __future__ import annotations
-
 import ast
 
 from quorate.compiler import ir

@@ -1,7 +1,5 @@
 """The events that decide whether compiled code treats objects as Python does: bindings, uses and writes."""
 
-from __future__ import annotations
-
 import ast
 from dataclasses import dataclass
 from typing import Any

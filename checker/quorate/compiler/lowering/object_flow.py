@@ -5,8 +5,6 @@ holds a mutable dataclass is a value, which is correct unless the object has cha
 conservatively: any two subscripts may be equal. CPython decides the doubtful cases exactly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -5,8 +5,6 @@ type, a collection has or exceeds a constant length, or an expression is a valid
 refer to normalized expressions, without sites, and end when a statement may change their operands.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import math
 from typing import Any

@@ -6,8 +6,6 @@ argument, and the guard that the argument is in `items`. An empty list still fai
 Python's picks from one set agree, but two arguments need not. So a path may pick only once from sets of one type.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections import defaultdict
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Lowering of the parameters, types, named records and named nodes that code reads as constants."""
 
-from __future__ import annotations
-
 import ast
 from typing import Any
 

@@ -4,8 +4,6 @@ Expressions of the IR have no effects, so the `pop` becomes an assignment before
 if nothing that Python evaluates earlier can fail, or can see the sequence.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 

@@ -4,12 +4,9 @@ Python checks no range when it constructs an object. A new object therefore has 
 mixed tuple, and is converted to the declared type only where it is stored.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import dataclasses
-import inspect
 from types import FunctionType
 from typing import Any
 
@@ -26,6 +23,7 @@ from quorate.compiler.lowering.scope import Lowered, Method
 from quorate.compiler.lowering.values import convert, hoist, lower_value, unwrap_optional_of
 from quorate.compiler.speculation_safety import may_fail
 from quorate.data.errors import did_you_mean
+from quorate.host.signatures import signature_of
 from quorate.language.code_analysis.call_graph import is_library_function
 from quorate.language.python_types import class_records, data_members
 from quorate.language.runtime.references import reference_names
@@ -45,7 +43,7 @@ def construct_object(ctx: LoweringContext, cls: type, node: ast.Call) -> ir.Expr
     if any(keyword.arg is None for keyword in node.keywords) or any(isinstance(a, ast.Starred) for a in node.args):
         raise ctx.unsupported(node, "'*' or '**' in a call", "name each field", is_limit=True)
     try:
-        given = inspect.signature(cls).bind(*node.args, **{str(kw.arg): kw.value for kw in node.keywords}).arguments
+        given = signature_of(cls).bind(*node.args, **{str(kw.arg): kw.value for kw in node.keywords}).arguments
     except TypeError as error:
         code = "Q206" if "missing" in str(error) else "Q205" if "unexpected" in str(error) else "Q207"
         raise ctx.error(

@@ -1,7 +1,5 @@
 """Lowering of the accesses to one queue of a FIFO network, and of the bounds on a send to a queue or bag."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Mapping
 from dataclasses import replace

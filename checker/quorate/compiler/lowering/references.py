@@ -5,8 +5,6 @@ correct only while the object stays at that path. This module marks each binding
 `object_flow.py` checks them. CPython runs the code that fails the check.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 CPython will run the statement, and would accept some mistakes in it without complaint, such as `self.role == 1`.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -4,8 +4,6 @@
 others read, but the loop becomes order-independent once the read precedes it. Only hints use this module.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Hints that suggest how to fix type errors."""
 
-from __future__ import annotations
-
 from quorate.language.types import (
     BoolType,
     EnumType,

@@ -1,7 +1,5 @@
 """The tests that tell valid Python, which the compiler merely cannot type, from a mistake."""
 
-from __future__ import annotations
-
 import ast
 import enum
 from collections.abc import Callable

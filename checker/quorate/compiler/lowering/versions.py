@@ -1,7 +1,5 @@
 """Lowering of versions (order-only counters): allocation with `self.Ver.new()`, and version-typed arguments."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Iterator

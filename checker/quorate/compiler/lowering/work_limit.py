@@ -1,7 +1,5 @@
 """The limits on the work of lowering one action or property, which can be exponential in the source."""
 
-from __future__ import annotations
-
 import ast
 
 from quorate.compiler import ir

@@ -1,7 +1,5 @@
 """The facts of the provenance analysis: which paths may hold one object, and which copies have missed a write."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import NamedTuple

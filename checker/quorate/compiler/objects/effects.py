@@ -1,7 +1,5 @@
 """The results of the provenance analysis: a compile limit for each doubt, and the effects of a step on objects."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.compiler import ir

@@ -3,8 +3,6 @@
 Marks allocate no slot and no site, so they never change the IR.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The origins of IR expressions: the existing objects that Python's value of an expression may contain."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import combinations, product, starmap

@@ -1,7 +1,5 @@
 """Paths to objects, such as `self.peer[s].votes`, with symbolic keys."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Literal, NamedTuple
 

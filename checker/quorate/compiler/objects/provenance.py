@@ -8,8 +8,6 @@ aliases, because `shared_objects.py` refuses a model in which they would matter.
 An expression without a rule makes every later write doubtful.
 """
 
-from __future__ import annotations
-
 import ast
 from collections import Counter
 from collections.abc import Iterable

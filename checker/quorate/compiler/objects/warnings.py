@@ -1,7 +1,5 @@
 """The warning for a Map that is used like a dict (Q913)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.compiler.compile_error import source_order

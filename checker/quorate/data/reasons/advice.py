@@ -1,7 +1,5 @@
 """Follow-up commands and notes that are printed after a result."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal, assert_never
 

@@ -1,7 +1,5 @@
 """Coverage warnings: unexercised parts of a model that cast doubt on a successful check."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import assert_never

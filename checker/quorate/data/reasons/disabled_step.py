@@ -1,7 +1,5 @@
 """Reasons why a model cannot take a given step, such as a step of a saved trace."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import assert_never
 

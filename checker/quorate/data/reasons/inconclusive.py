@@ -1,7 +1,5 @@
 """Reasons for an inconclusive verdict: the events that stop a search or a proof early."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Literal, assert_never
 

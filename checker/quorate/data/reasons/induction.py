@@ -1,7 +1,5 @@
 """The message that interprets a counterexample to induction (CTI)."""
 
-from __future__ import annotations
-
 
 def describe_cti(name: str, reachable: bool | None, contradicts: tuple[str, ...]) -> str:
     """Explain a counterexample to induction for the property `name`. `reachable` and `contradicts` say whether its

@@ -1,7 +1,5 @@
 """Reasons why a liveness property has no proof, and what the proof could not use."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import assert_never
 

@@ -1,7 +1,5 @@
 """Reasons why a proof or invariant inference failed."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import assert_never
 

@@ -1,7 +1,5 @@
 """Outcomes of replaying a saved trace: a step is blocked, the failure is gone, or the result is undecided."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal, assert_never
 

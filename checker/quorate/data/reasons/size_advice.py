@@ -1,7 +1,5 @@
 """The code that makes a search large, and the parameters that would make it smaller."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import assert_never
 

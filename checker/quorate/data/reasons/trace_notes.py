@@ -1,7 +1,5 @@
 """Notes that accompany a trace or a temporal verdict, such as missing fairness or a refinement mismatch."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal, assert_never
 

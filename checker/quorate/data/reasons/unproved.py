@@ -1,7 +1,5 @@
 """Reasons why a proof attempt is inconclusive."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate.data.errors import join_names

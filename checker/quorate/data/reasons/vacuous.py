@@ -1,7 +1,5 @@
 """Reasons why a check or a proof is wholly or partly vacuous."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import assert_never
 

@@ -1,7 +1,5 @@
 """The definitions of the constants that some statements read, directly or through other constants."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable
 

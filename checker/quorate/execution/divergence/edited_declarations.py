@@ -4,8 +4,6 @@ Faults, timers and property templates are generated from a model's declarations 
 between two versions, one of these was edited.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Collection, Iterator
 

@@ -5,8 +5,6 @@ function of the same name that lacks it. This needs no textual diff, so it also 
 Generated statements take part in the comparison, but the declarations behind them are quoted instead.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import functools

@@ -1,7 +1,5 @@
 """The wording of how the same step has different effects in two versions of a model."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """The correspondence between the message types of two versions of a model."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from typing import Any

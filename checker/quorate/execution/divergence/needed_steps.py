@@ -4,8 +4,6 @@ A step is harmless if the run still fails when the old version takes it. Each ne
 reverted if it is harmless, so the rest is a minimal set of causes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 
 from quorate.data.trace import Data, Fault, Trace

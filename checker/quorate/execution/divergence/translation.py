@@ -1,7 +1,5 @@
 """The conversion of a trace's values to a version of the model that may have other fields and message types."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """A step of a trace, as one version of the model would take it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property

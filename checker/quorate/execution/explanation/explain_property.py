@@ -6,8 +6,6 @@ returns. An explanation has the same truth value as the whole property, so it is
 raises (for example, by indexing an empty log), that error is the explanation.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 from collections.abc import Callable, Mapping

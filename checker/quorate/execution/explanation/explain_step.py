@@ -1,7 +1,5 @@
 """Explanation of why a step is enabled, blocked or failing, read from the traceback of its native execution."""
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 import itertools

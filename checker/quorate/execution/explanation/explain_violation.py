@@ -1,7 +1,5 @@
 """The explanation of a counterexample: for which values the property fails, by which condition, and on which cells."""
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The state cells behind the loop variables and the locals of a property."""
 
-from __future__ import annotations
-
 import ast
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping

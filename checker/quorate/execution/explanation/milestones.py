@@ -1,7 +1,5 @@
 """Milestones: the step from which each part of a violation holds for the rest of a counterexample."""
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Callable, Sequence

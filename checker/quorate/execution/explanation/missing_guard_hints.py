@@ -1,7 +1,5 @@
 """Hints for runtime errors in a step, most of which suggest the missing `require` guard."""
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 import linecache

@@ -1,7 +1,5 @@
 """The read set of a property: the state variables that reports highlight in its counterexamples."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from quorate.data.property_kinds import state_count

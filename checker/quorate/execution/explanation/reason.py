@@ -1,7 +1,5 @@
 """An explanation as a tree of deciding subexpressions, and its compact formatting."""
 
-from __future__ import annotations
-
 import ast
 from dataclasses import dataclass, field, replace
 

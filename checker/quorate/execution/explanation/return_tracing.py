@@ -1,7 +1,5 @@
 """The expression that decided a function's return value, found by running a copy that reports its branches."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections import Counter, defaultdict, deque

@@ -1,7 +1,5 @@
 """The parts of a violation: the conditions that explain it, each with a short name and a test for other states."""
 
-from __future__ import annotations
-
 import ast
 import enum
 import re

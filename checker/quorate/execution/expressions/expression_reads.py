@@ -1,7 +1,5 @@
 """The state cells that an expression's source names, down to map entries, sequence elements and record fields."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Printing of an expression's source for explanations, with names replaced by their values or arguments."""
 
-from __future__ import annotations
-
 import ast
 import linecache
 import re

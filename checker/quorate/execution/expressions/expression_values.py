@@ -1,7 +1,5 @@
 """Evaluation of a model's subexpressions in CPython, and formatting of their values."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import enum

@@ -1,7 +1,5 @@
 """Inference of the actors that take steps without being nodes, such as the ballots of Paxos."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Any

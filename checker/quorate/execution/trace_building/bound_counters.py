@@ -1,7 +1,5 @@
 """Detection of the counters that only bound the search, such as the number of membership changes so far."""
 
-from __future__ import annotations
-
 import ast
 import functools
 from collections import defaultdict

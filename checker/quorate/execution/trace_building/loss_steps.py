@@ -1,7 +1,5 @@
 """Recognition of the steps with which a model loses messages or crashes itself, instead of declaring faults."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from quorate.data.nouns import name_words

@@ -3,8 +3,6 @@
 Both are determined by running the model's actions, so they do not depend on how a guard is written.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

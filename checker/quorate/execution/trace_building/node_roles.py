@@ -1,7 +1,5 @@
 """The role of each node type in a trace: a participant, which takes steps, or data such as keys and values."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from quorate.data.nouns import name_words

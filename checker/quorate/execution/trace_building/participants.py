@@ -3,8 +3,6 @@
 Models need not declare their participants: `node_roles.py` infers them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ The generated code that records a step's title is part of a stored search's fing
 from the recorded SQL instead.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Detection of records with exactly the fields `tag` and `value`, which have the same data form as a message."""
 
-from __future__ import annotations
-
 from quorate.language.model import Model
 from quorate.language.types import RecordType, Type
 

@@ -1,7 +1,5 @@
 """Import of Informal Trace Format (ITF) traces written by Quorate (see `itf`), Apalache or Quint."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Collection, Iterator, Mapping

@@ -4,8 +4,6 @@ The first release wrote one `explanation` string instead of the list `reasons`, 
 the `reproduce` command. Some releases wrote an incorrect heading among the reasons.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping
 from typing import Any

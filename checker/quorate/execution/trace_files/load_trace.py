@@ -1,7 +1,5 @@
 """Reading of trace files, in Quorate's JSON format or in the Informal Trace Format (ITF)."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

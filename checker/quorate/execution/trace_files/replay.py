@@ -1,7 +1,5 @@
 """Replay of saved traces against the current version of a model."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """The paths in a saved trace. They are relative, because a trace is committed and then opened on other machines."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import sys

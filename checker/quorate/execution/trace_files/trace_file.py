@@ -1,7 +1,5 @@
 """Quorate's own JSON trace format, for saving, sharing and replaying counterexamples."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

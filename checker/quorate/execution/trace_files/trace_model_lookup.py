@@ -3,8 +3,6 @@
 A trace file is untrusted input, so a Python file that only the trace names is never executed.
 """
 
-from __future__ import annotations
-
 from quorate.data.errors import UsageError
 from quorate.data.trace import Source, Trace
 from quorate.host import shell

@@ -4,8 +4,6 @@ The files of Quorate 1.4 to 1.6 list the current names in `node_labels`. Earlier
 types can share the name n1, so their nodes can be renamed only with the model's types.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from contextlib import suppress

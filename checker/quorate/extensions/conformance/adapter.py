@@ -1,7 +1,5 @@
 """The adapter, which connects an implementation to its model for every kind of conformance test."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar

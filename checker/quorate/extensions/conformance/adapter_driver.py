@@ -1,7 +1,5 @@
 """Step-by-step execution of the code under test through its adapter, whose methods may be coroutines."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Mapping

@@ -1,7 +1,5 @@
 """Restriction of an action's argument domains to the observed values, so that Python need not try every combination."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The part of the runtime monitor that all runs of a program share: the step engine and the memoized transitions."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from functools import cached_property

@@ -4,8 +4,6 @@ The monitor then keeps one linearization and extends it with each event. If an e
 from ever earlier points, and finally from the last position at which it knew every configuration.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from math import inf

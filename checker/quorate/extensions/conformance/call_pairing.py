@@ -1,7 +1,5 @@
 """Combination of the line that begins a call with the line that ends or cancels it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -5,8 +5,6 @@ some point before it returns, and hidden actions may happen at any time. Both ar
 requires: just-in-time linearization (Lowe, Testing for linearizability, 2017).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Diagnosis of an event that the model rejects: the closest step of the model, and the reason that it does not fit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """Events, which are partially observed steps of a program, and their conversion to the model's values."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """Formatting of a monitored program's steps for the message of a failing test."""
 
-from __future__ import annotations
-
 from quorate.extensions.conformance.monitor import RuntimeMonitor
 from quorate.extensions.conformance.reasons import describe_rejection
 

@@ -1,7 +1,5 @@
 """Model-based test generation: pytest cases that run allowed steps on the code and attempt forbidden ones."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Binding of a program's own ids, such as order numbers, to the few nodes of its model."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.data.errors import ParameterError, join_names

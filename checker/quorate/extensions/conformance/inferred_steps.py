@@ -1,7 +1,5 @@
 """Unreported steps that were inferred to explain a log."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate.language.state import Transition

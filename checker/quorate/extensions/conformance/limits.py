@@ -1,7 +1,5 @@
 """The limits of the monitor, and advice on what a program must report to stay within them."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from quorate.data.errors import Exit, UsageError, join_names

@@ -8,8 +8,6 @@ the monitor's step-by-step closure, it sees the whole sequence, which allows the
 * A call that does not return need not take effect, so a configuration subsumes those that used more such calls.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

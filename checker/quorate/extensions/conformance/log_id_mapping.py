@@ -1,7 +1,5 @@
 """Mapping of the ids in a log, such as `8f3a…`, to the nodes of the model."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any

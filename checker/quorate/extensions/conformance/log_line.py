@@ -1,7 +1,5 @@
 """Parsing of a single log line, and conversion of the adapter's translation of it into an event."""
 
-from __future__ import annotations
-
 import json
 import logging
 import re

@@ -1,7 +1,5 @@
 """Engines that enumerate the model steps matching an event: in Python at first, compiled once that pays off."""
 
-from __future__ import annotations
-
 import functools
 import time
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence

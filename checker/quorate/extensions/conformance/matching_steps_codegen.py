@@ -5,8 +5,6 @@ the expected bits, for both the packed arguments and the successor. Each matchin
 arguments and the successor to the buffer. Steps that fail or that a bound prunes are omitted.
 """
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import struct

@@ -5,8 +5,6 @@ transitions are memoized and a typical event costs one dictionary lookup. When t
 them all, the monitor follows one linearization and backtracks.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections import deque
 from collections.abc import Collection, Hashable, Mapping, Sequence

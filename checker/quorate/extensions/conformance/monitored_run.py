@@ -1,7 +1,5 @@
 """Runtime monitoring of code that runs on its own, on any event loop or thread, and reports its steps."""
 
-from __future__ import annotations
-
 import logging
 import sys
 import threading

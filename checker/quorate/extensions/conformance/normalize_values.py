@@ -1,7 +1,5 @@
 """Conversion of a program's values, such as UUIDs, bytes and dataclasses, to plain data that a model can match."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 from collections.abc import Mapping, Set

@@ -4,8 +4,6 @@ A mask has the semantics of `partially_matches`. If bits cannot express an obser
 over-approximates it.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Mapping
 from operator import getitem

@@ -1,7 +1,5 @@
 """Reasons why a model rejects a step of the implementation, based on the closest matching model step."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, assert_never
 

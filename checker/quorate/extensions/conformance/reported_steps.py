@@ -6,8 +6,6 @@ Production code imports this module, so it uses only the standard library and co
 # `during` is lowercase so that it reads like a function: with during("read") as op
 # ruff: noqa: N801
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextvars import ContextVar
 from types import SimpleNamespace, TracebackType

@@ -1,7 +1,5 @@
 """Stateful property-based testing: Hypothesis draws steps that the model allows and shrinks failing runs."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Traceback filters that hide Quorate's own frames, so that errors point into the code under test."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 from asyncio import base_events, events

@@ -1,7 +1,5 @@
 """Transition tours: shortest paths through a model's state graph that cover action pairs, outcomes and guards."""
 
-from __future__ import annotations
-
 import enum
 import sys
 from collections import Counter

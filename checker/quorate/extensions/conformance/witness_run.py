@@ -1,7 +1,5 @@
 """Reconstruction of one model execution that explains a program's events, working backward from the end."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from quorate.execution.native_run import Execution

@@ -1,7 +1,5 @@
 """Lowering of the tables and transactions of a model class to ordinary variables and actions."""
 
-from __future__ import annotations
-
 import ast
 import contextlib
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Database clients: the nodes, of one or several types, that run the transactions of a model."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -4,8 +4,6 @@ A comparison with NULL is unknown, and WHERE keeps only the rows for which its c
 becomes False in a `filter`, and True under the NOT of an `exclude`. Only nullable operands get a NULL test.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Callable

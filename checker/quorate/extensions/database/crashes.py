@@ -1,7 +1,5 @@
 """The effect of an injected crash on a node that is a client of the database."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable
 

@@ -4,8 +4,6 @@ A waiting client looks for a deadlock once, after `deadlock_timeout`, and aborts
 are typed by hand, the victim is therefore the client whose statement closes the cycle. The model allows any victim.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from quorate.extensions.database.step_outcome import step_outcome

@@ -1,7 +1,5 @@
 """The database declarations of a model's class body: `Postgres`, `table`, `@transaction` and `@autocommit`."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterable, Mapping
 from types import FunctionType

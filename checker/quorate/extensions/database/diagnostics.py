@@ -1,7 +1,5 @@
 """Catalog entries for errors in database tables and transactions (Q7xx)."""
 
-from __future__ import annotations
-
 from quorate.compiler.diagnostics.entry import Entry
 
 EXAMPLE_MODEL = """\

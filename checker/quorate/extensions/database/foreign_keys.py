@@ -5,8 +5,6 @@ As in PostgreSQL, writing a reference takes a *key share* lock on the parent row
 not delete it, lock it `FOR UPDATE`, or change its unique columns. (PostgreSQL manual, 13.3.2.)
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

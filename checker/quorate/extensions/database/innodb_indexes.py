@@ -4,8 +4,6 @@ A query that fixes the value of an indexed column scans only the rows with that 
 id order. Where the optimizer has a choice, `index_plans` lists the alternatives.
 """
 
-from __future__ import annotations
-
 import ast
 import itertools
 from collections.abc import Iterator

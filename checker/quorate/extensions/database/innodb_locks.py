@@ -1,8 +1,6 @@
 # ruff: noqa: N802, N803, SIM102, SIM300
 """The helper methods for InnoDB's row locks, gap locks and unique-key locks."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator
 from typing import Any

@@ -17,8 +17,6 @@ For a table `jobs`:
     _jobs_pins0        the rows whose entries in secondary index 0 a client has locked, without locking the rows
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from typing import Any

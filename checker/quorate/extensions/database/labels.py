@@ -3,8 +3,6 @@
 `language/transform/generated_steps.py` reads them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Explanation of a database deadlock: which client waits for which lock, and which client holds it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any

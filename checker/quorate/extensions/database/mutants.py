@@ -1,7 +1,5 @@
 """The mutation operator for table declarations, which `quorate mutate` applies to a model with a database."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from pathlib import Path

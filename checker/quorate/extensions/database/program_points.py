@@ -1,7 +1,5 @@
 """The program points at which a transaction can be interrupted, and the steps generated for them."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Mapping
 from dataclasses import dataclass, field

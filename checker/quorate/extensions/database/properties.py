@@ -1,8 +1,6 @@
 # ruff: noqa: N803
 """Queries in properties, such as `self.orders.filter(customer=c).count() <= 1`, which read committed rows."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The methods of the query API, and the parsed form of a query, which the front end hands to the step generators."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,8 +1,6 @@
 # ruff: noqa: B007, N802, N803, SIM102, SIM300
 """Templates for `reference_checks.py`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.language.transform.templates import Block, template

@@ -5,8 +5,6 @@ of its foreign keys, and one, `id`, for its deletion if its table is referenced.
 position in the queue of the client that has locked the row, or 0. `_checking` holds the clients that wait in a check.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any

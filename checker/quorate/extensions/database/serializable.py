@@ -20,8 +20,6 @@ keys that satisfy it, whether or not such rows exist, which covers phantoms. Eac
 A transaction's *epoch* counts the commits that have added to its `missed` keys. It decides whether T3 committed first.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any

@@ -4,8 +4,6 @@
 In the helper methods, `w` is the client whose transaction ends, `v` is another client, and `k` is a key.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.extensions.database.step_globals import require_

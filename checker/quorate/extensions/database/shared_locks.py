@@ -6,8 +6,6 @@ UPDATE otherwise. `_jobs_readers` has the holders of FOR SHARE, which conflicts 
 FOR KEY SHARE, which conflicts only with FOR UPDATE. (PostgreSQL manual, 13.3.2 and 13.3.5.)
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Rendering of queries as SQL, so that a counterexample can be replayed on a real database server."""
 
-from __future__ import annotations
-
 import ast
 import enum
 import re

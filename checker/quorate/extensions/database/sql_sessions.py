@@ -1,7 +1,5 @@
 """Translation of an execution into SQL sessions, one per client, that reproduce it on a real database server."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial

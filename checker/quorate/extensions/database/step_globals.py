@@ -1,7 +1,5 @@
 """The functions that generated steps call. A trailing `_` avoids clashes with the user's names."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from quorate.language.actions import require, within

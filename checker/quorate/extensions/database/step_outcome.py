@@ -5,8 +5,6 @@ word of such a call is a literal of the generator, so a model's names, values an
 generated code has no separate calls for the outcome, because adding any would invalidate stored searches.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,8 +1,6 @@
 # ruff: noqa: N803
 """Generation of all steps of a transaction method: SQL statements, COMMITs, and visible Python code between them."""
 
-from __future__ import annotations
-
 import ast
 from typing import Any, Literal
 

@@ -1,8 +1,6 @@
 # ruff: noqa: B007, N802, N803
 """Templates for the helper methods in `transactions.py`. `w` is the calling client and `r` is a row's id."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.language.transform.templates import Block, template

@@ -1,7 +1,5 @@
 """The helper methods shared by all database steps: row visibility, COMMIT, ROLLBACK, savepoints, deadlock detection."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -10,8 +10,6 @@ added or removed that key, even in a version that the transaction has since over
   overwritten versions and of unindexed rows. In the templates, INDEX is the index's number.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any

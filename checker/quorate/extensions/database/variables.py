@@ -1,7 +1,5 @@
 """The state variables of a database model: committed tables, uncommitted writes, locks and per-client locals."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Support for log lines that a thread writes some time after the step, for example after releasing a lock."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable, Iterable, Iterator
 

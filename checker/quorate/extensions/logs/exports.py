@@ -1,7 +1,5 @@
 """Readers for the JSON that tracing systems export. Each yields the entries of one format in a common form."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime

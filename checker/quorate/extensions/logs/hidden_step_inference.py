@@ -1,7 +1,5 @@
 """Beam search for the fewest unreported steps that make a log conform to its model."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable, Iterable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The check of one or more log files against an adapter's model, from the files to the verdict."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass

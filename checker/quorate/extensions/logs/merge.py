@@ -5,8 +5,6 @@ apart. Pending calls cannot express this partial order, since they would also le
 depth-first search with memoization looks for an order that the model allows, and that order is then validated as usual.
 """
 
-from __future__ import annotations
-
 import heapq
 import math
 import random

@@ -1,7 +1,5 @@
 """Pairing of the separate log lines that begin and end an operation."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator
 
 from quorate.data.errors import UsageError

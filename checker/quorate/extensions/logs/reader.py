@@ -1,7 +1,5 @@
 """Streaming of one log file as model events, with counts of the ignored and unreadable lines."""
 
-from __future__ import annotations
-
 import copy
 import json
 import sys

@@ -1,7 +1,5 @@
 """Splitting of a log into records: lines of text, JSON objects on one or more lines, and elements of JSON arrays."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import deque

@@ -1,7 +1,5 @@
 """Classification of the lines that an adapter cannot read, by whether they may hold an event."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

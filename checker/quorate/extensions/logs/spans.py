@@ -1,7 +1,5 @@
 """Conversion of spans to steps with a beginning and an end, and detection of spans that were exported twice."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

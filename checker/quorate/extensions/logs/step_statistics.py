@@ -1,7 +1,5 @@
 """Per-action statistics of a log: how often each action occurs, and its median duration."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Hashable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Extraction of timestamps from log records, and detection of time that runs backwards."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ The slice of a node holds its own events and those that name no node. Slices at 
 `SliceGroup`, so time and memory barely depend on the number of nodes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from contextlib import suppress
 from itertools import count

@@ -3,8 +3,6 @@
 See Pressler, Verifying software traces against a formal specification with TLA+ and TLC, 2018.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress

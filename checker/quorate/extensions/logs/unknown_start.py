@@ -1,7 +1,5 @@
 """Start states for a log that begins in the middle of a run, for example after log rotation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from quorate.compiler.build import ModelBuild

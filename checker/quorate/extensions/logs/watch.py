@@ -1,7 +1,5 @@
 """The progress and the time limit of a log check."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """`how_likely`: reachability probabilities and expected step counts for a model's probabilistic properties."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence

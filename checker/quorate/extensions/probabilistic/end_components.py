@@ -1,7 +1,5 @@
 """Fairness in a Markov decision process, enforced by collapsing the end components that have no fair execution."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from quorate.extensions.probabilistic.mdp import Ints, Mask, SparseMdp

@@ -1,7 +1,5 @@
 """Exact solution of small MDPs in rational arithmetic, by policy iteration and Gaussian elimination."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from fractions import Fraction
 

@@ -6,8 +6,6 @@ Kaminski, Optimistic value iteration, 2020, give the argument for the upper boun
 and w were found, and d includes a margin for rounding.
 """
 
-from __future__ import annotations
-
 import copy
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Sparse Markov decision processes (MDPs), with qualitative reachability and maximal end components."""
 
-from __future__ import annotations
-
 import enum
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Construction of an MDP from an explored model: steps that differ only in random arguments form one choice."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The most probable path to a goal: Dijkstra's algorithm with negative log probabilities as edge lengths."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from quorate.extensions.probabilistic.mdp import Mask, MdpScheduler, SparseMdp

@@ -4,8 +4,6 @@ The `unknown` states were not expanded because the search hit a limit. The bound
 those states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """The results of `how_likely`, as plain data for reports."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """A short search beyond a model's bounds, to detect invariants that hold only because a bound prunes the violation."""
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Evidence from conformance tests of the implementation, and detection of tests that pass vacuously."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path

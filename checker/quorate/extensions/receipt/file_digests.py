@@ -1,7 +1,5 @@
 """SHA-256 digests of the files that a receipt covers. A receipt is valid only for these contents."""
 
-from __future__ import annotations
-
 import hashlib
 import inspect
 import sys

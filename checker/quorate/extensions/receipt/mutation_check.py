@@ -1,7 +1,5 @@
 """The mutation testing stage of a receipt, which checks that the properties can detect bugs in the model."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any

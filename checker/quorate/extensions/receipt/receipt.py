@@ -4,8 +4,6 @@ Each stage looks for ways in which a passing verdict could be vacuous. A finding
 model, because their results would be meaningless.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Caveats in a receipt (a verification summary): aspects of a design that were not checked."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum

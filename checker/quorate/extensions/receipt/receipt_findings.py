@@ -1,7 +1,5 @@
 """Findings against a design, its properties or its conformance tests. Any finding makes a receipt fail."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import assert_never

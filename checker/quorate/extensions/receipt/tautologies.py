@@ -1,7 +1,5 @@
 """Detection of properties that the types alone imply, such as `charges <= 2` for an integer from 0 to 2."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """The sizes that a receipt cannot raise, and the faults that its model leaves out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from quorate.analyses.vacuity.vacuity import larger_parameters

@@ -1,7 +1,5 @@
 """Edits that move statements into a transaction."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Line-based rewriting of a method's body, for repairs that move statements and must keep their comments and layout."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator, Sequence

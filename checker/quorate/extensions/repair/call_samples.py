@@ -1,7 +1,5 @@
 """Samples of a model's method calls, from counterexamples and from good steps, which violate no property."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass

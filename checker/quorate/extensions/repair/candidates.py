@@ -1,7 +1,5 @@
 """Generation of candidate repairs: small edits to the methods that a counterexample executes."""
 
-from __future__ import annotations
-
 import ast
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """Compare-and-set repairs for transactions, such as `filter(id=job.id, status="new").update(...)`."""
 
-from __future__ import annotations
-
 import ast
 import itertools
 from collections.abc import Iterator, Sequence

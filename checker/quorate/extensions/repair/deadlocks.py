@@ -1,7 +1,5 @@
 """Detection of the deadlocks that a repair introduces, as `quorate check --deadlock` would report them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Repairs that change declarations: the delivery guarantees of networks and the durability of variables."""
 
-from __future__ import annotations
-
 import copy
 import linecache
 import re

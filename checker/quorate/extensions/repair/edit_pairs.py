@@ -1,7 +1,5 @@
 """Pairs of candidates, tried when no single one suffices: together the two block every known counterexample."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from heapq import nsmallest
 from itertools import combinations, product

@@ -1,7 +1,5 @@
 """AST edits of a model's methods, applied unconditionally or selected by a switch variable (mutant schemata)."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import functools

@@ -1,7 +1,5 @@
 """Enumerative synthesis of guards, built from the terms in scope or adapted from conditions elsewhere in the model."""
 
-from __future__ import annotations
-
 import ast
 import builtins
 import copy

@@ -1,7 +1,5 @@
 """Edits that add, change, reorder or drop the locks of a transaction."""
 
-from __future__ import annotations
-
 import ast
 import functools
 import itertools

@@ -5,8 +5,6 @@ nodes that influence nothing else, starting from the properties. State that guar
 flows in a cycle, as in gossip, belongs to the protocol.
 """
 
-from __future__ import annotations
-
 import ast
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Mutant schemata (Untch, Offutt, Harrold 1993): many candidate repairs compiled once, selected by a state variable."""
 
-from __future__ import annotations
-
 import ctypes
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence

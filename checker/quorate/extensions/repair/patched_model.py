@@ -1,7 +1,5 @@
 """The model that a repair's text patch defines, built without writing the file or running its module again."""
 
-from __future__ import annotations
-
 import ast
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The good behavior of a model, which a repair should preserve: the executions that violate no invariant."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Sequence
 from typing import Any

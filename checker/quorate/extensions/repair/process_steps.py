@@ -1,7 +1,5 @@
 """The atomic steps of a process, viewed as separate methods whose edits apply to the source of the process."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 

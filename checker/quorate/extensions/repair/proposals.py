@@ -1,7 +1,5 @@
 """Final ranking of the verified repairs by how much of the model's good behavior each one preserves."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing, suppress

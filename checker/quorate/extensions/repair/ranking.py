@@ -1,7 +1,5 @@
 """The cost model for repairs, which favors edits that are short, use only local data and preserve good behavior."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Collection, Iterator

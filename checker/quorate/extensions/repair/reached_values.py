@@ -1,7 +1,5 @@
 """The values that each variable, record field and map entry takes in the states of a search."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

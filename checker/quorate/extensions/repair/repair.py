@@ -5,8 +5,6 @@ not block a known counterexample. The rest are model checked, and each failure a
 that pass are ranked by how much of the model's good behavior they preserve.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing
 from dataclasses import replace

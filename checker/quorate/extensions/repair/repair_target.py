@@ -1,7 +1,5 @@
 """The model under repair: its editable methods and declarations, and the construction of edited variants."""
 
-from __future__ import annotations
-
 import ast
 import functools
 from collections.abc import Mapping, Sequence

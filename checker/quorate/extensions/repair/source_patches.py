@@ -1,7 +1,5 @@
 """Conversion of AST edits into minimal text patches that preserve the layout of the source file."""
 
-from __future__ import annotations
-
 import ast
 import re
 import textwrap

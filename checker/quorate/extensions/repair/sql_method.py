@@ -1,7 +1,5 @@
 """The queries, locks and transaction blocks in the source of a transaction or of a helper that it calls."""
 
-from __future__ import annotations
-
 import ast
 import functools
 from collections.abc import Iterator

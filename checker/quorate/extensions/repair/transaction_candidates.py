@@ -1,7 +1,5 @@
 """Candidate repairs of transactions: locks, transaction boundaries, conditional updates and isolation levels."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass

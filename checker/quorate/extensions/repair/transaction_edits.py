@@ -1,7 +1,5 @@
 """Model checking of the candidate repairs of database transactions."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Mapping
 from pathlib import Path
 

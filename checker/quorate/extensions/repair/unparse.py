@@ -1,7 +1,5 @@
 """Unparsing of ASTs into idiomatic source, reusing the original text and comments of unchanged subexpressions."""
 
-from __future__ import annotations
-
 import ast
 import itertools
 from collections.abc import Mapping, Sequence

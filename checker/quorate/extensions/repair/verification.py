@@ -1,7 +1,5 @@
 """The last checks of a repair: as the text that will be written, and at the next larger parameter values."""
 
-from __future__ import annotations
-
 import copy
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence

@@ -3,8 +3,6 @@
 A function counts as called wherever it is mentioned. That also covers a `@property`, and a helper that is passed on.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import dataclasses

@@ -4,8 +4,6 @@ The search starts at the statements of the class and its bases. It follows each 
 also in other files, so `QUORUM = N // 2 + 1` leads to `N`. A constant counts as read even in code that never runs.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 import functools

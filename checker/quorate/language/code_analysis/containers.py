@@ -4,8 +4,6 @@ Several analyses search a model's constants for functions and mutable objects, w
 `partial`, a type alias and a function with attributes also count as containers.
 """
 
-from __future__ import annotations
-
 import functools
 from collections import UserList, deque
 from collections.abc import Callable, Iterable, Mapping

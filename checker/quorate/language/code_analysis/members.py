@@ -1,7 +1,5 @@
 """The Python functions behind the attributes of a model class."""
 
-from __future__ import annotations
-
 from types import FunctionType, MethodType
 from typing import Any
 

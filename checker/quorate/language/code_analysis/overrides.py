@@ -4,8 +4,6 @@
 change the property, as it would change a method that calls `self.is_served()`.
 """
 
-from __future__ import annotations
-
 import itertools
 import operator
 from collections.abc import Callable, Iterable

@@ -6,8 +6,6 @@ modules that a model reads, and of the functions that they call. If the analysis
 code, it assumes that the result is that parameter, or holds it.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 import functools
@@ -21,6 +19,7 @@ from typing import Any
 
 from quorate.data.errors import Diagnostic
 from quorate.host.frozen_dict import frozendict
+from quorate.host.signatures import signature_of
 from quorate.language.code_analysis.call_graph import definition_tree, is_library_function
 from quorate.language.declarations import RecordConstant
 from quorate.language.params import Bound, Expression, Param, untestable_error
@@ -327,7 +326,7 @@ class SilentTests:
         code = function.__code__
         callee = SilentTests(code.co_filename, visible_names(function), (*self._callers, function))
         callee._calls = self._calls
-        parameters = inspect.signature(function, follow_wrapped=False).parameters
+        parameters = signature_of(function, follow_wrapped=False).parameters
         defaults = {name: [parameter.default] for name, parameter in parameters.items()}
         callee._locals.update({name: [] for name in (*code.co_varnames, *code.co_cellvars)} | defaults)
         callee._locals.update({name: values for name, values in bound.items() if values})

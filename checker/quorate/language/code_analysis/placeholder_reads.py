@@ -1,7 +1,5 @@
 """The names through which a model's code reads placeholders, and the instrumentation that resolves those reads."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Container, Iterator, Sequence
 from types import FunctionType, SimpleNamespace

@@ -4,8 +4,6 @@ Python takes each attribute from the first base that has it. That would silently
 variables of the other bases, so lists are merged, and two different declarations of one name are an error.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 import itertools

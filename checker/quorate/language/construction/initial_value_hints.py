@@ -1,7 +1,5 @@
 """Hints that suggest an `init=` value for a declaration that lacks one."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Sequence
 from typing import Any

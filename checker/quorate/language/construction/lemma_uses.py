@@ -1,7 +1,5 @@
 """Validation of the names in `@invariant(uses=[...])`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from quorate.data.errors import did_you_mean

@@ -1,7 +1,5 @@
 """Rejection of a method that looks like an override of the step that `Network(loss=True)` adds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from types import FunctionType
 from typing import Any

@@ -5,8 +5,6 @@ a name and an owner: two unnamed `Node(3)` would be one type, and `-p Server=4` 
 no parameter values, so any number of models can adopt it.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Resolution of a model's declared types, variables and actions for the parameter values of one instance."""
 
-from __future__ import annotations
-
 import enum
 import inspect
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Models without the monitor that `linearizable` adds. It only observes the steps, and no proof can decide it."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Collection, Iterable

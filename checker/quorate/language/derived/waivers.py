@@ -1,7 +1,5 @@
 """Models without some of their rules. A rule is a property, or the assertions of methods that share a message."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Collection, Iterator

@@ -6,8 +6,6 @@ An action is normally wrapped by overriding its method. That would also affect m
 an action keeps its method, and only the body that the engines run as a step is replaced.
 """
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 from collections.abc import Callable, Mapping, Sequence

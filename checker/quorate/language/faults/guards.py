@@ -1,7 +1,5 @@
 """The nodes of a model that faults affect, and the guards that keep them from acting while down or partitioned."""
 
-from __future__ import annotations
-
 import ast
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence

@@ -8,8 +8,6 @@ Fault injection guards each action so that its nodes must be up. That hides beha
 A *paused* timer is a map by node, whose entry does not count down while that node is down.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Collection, Iterator
 from types import FunctionType

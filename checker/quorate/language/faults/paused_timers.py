@@ -4,8 +4,6 @@ A generated `tick` is generated again, so that it skips them. A handwritten `tic
 only if it never has such a timer to advance.
 """
 
-from __future__ import annotations
-
 import ast
 
 from quorate.language.code_analysis.call_graph import CallGraph

@@ -1,7 +1,5 @@
 """Translation of common errors in a model's class body into diagnostics with fix-it hints."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 import linecache

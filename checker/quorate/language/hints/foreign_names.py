@@ -5,8 +5,6 @@ lists its guesses, separated by spaces. Case and underscores are ignored, so `on
 A test compiles the code that the advice quotes in backticks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 NAME_ADVICE = {

@@ -1,12 +1,11 @@
 """Errors for unknown keywords of declarations and decorators. The valid keywords come from the real signature."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from quorate.data.errors import DeclarationError, did_you_mean, join_names
+from quorate.host.signatures import signature_of
 from quorate.language.hints.foreign_names import advise_on_keyword
 
 DELIVERY_MODELS = (
@@ -77,8 +76,8 @@ def _parameters(callee: Callable[..., Any]) -> list[inspect.Parameter]:
     if isinstance(callee, type):
         # The signature of the class itself is the `(*args, **kwargs)` of its metaclass.
         constructor = inspect.getattr_static(callee, "__init__")
-        return list(inspect.signature(constructor).parameters.values())[1:]
-    return list(inspect.signature(callee).parameters.values())
+        return list(signature_of(constructor).parameters.values())[1:]
+    return list(signature_of(callee).parameters.values())
 
 
 def _join_sentences(sentences: Sequence[str]) -> str:

@@ -3,8 +3,6 @@
 Quorate never chooses a size, because the size is part of the model. The number in a hint is only an example.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Iterable, Iterator, Mapping

@@ -3,8 +3,6 @@
 The estimate need not be exact, because the compiler verifies the erasure that is based on it.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 from collections.abc import Iterable

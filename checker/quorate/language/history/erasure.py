@@ -5,8 +5,6 @@ In each method that updates history, the statements that the ordinary step does 
 compiler verifies the result: ordinary code must not mention history, and wrapped code must have no ordinary effect.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import itertools

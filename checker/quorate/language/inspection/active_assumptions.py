@@ -1,7 +1,5 @@
 """The parameter assumptions that apply to a model instance."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from quorate.language.model import Model

@@ -1,7 +1,5 @@
 """Detection of `and`, `or` and `not` in temporal formulas: Python reads `eventually(a and b)` as `eventually(b)`."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ A default network is a set that keeps each message after its delivery. Unless me
 never empty again after the first send, so a property that tests for that is refused (Q618).
 """
 
-from __future__ import annotations
-
 import ast
 import operator
 from collections.abc import Callable, Collection, Iterable, Iterator

@@ -1,7 +1,5 @@
 """The names that a model's actions refer to, directly or through helper methods."""
 
-from __future__ import annotations
-
 from quorate.language.actions import ActionDeclaration
 from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.code_analysis.members import method_function

@@ -1,7 +1,5 @@
 """The scope of a model instance: its parameter values, constants, node counts, integer ranges and capacities."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import Any
 

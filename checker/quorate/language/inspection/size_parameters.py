@@ -1,7 +1,5 @@
 """The integer parameters of a model instance, from which analyses choose nearby sizes."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The default networks that have too many possible messages for an engine that stores their contents."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.data.errors import ParameterError, UsageError

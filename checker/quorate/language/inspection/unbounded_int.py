@@ -1,7 +1,5 @@
 """Detection of unbounded integers (`Int()`), which proofs support but explicit-state search does not."""
 
-from __future__ import annotations
-
 from quorate.language.model import Model
 from quorate.language.reserved_names import error_at
 from quorate.language.types import EndlessType, Type

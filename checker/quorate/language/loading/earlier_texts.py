@@ -5,8 +5,6 @@ A package of models keeps the modules that have changed since a release in `earl
 paths. Any other module is read from the folder of the next release that has it, or else from the current package.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import functools

@@ -1,7 +1,5 @@
 """The `--faults` option: parsing of fault budgets, and loading a model with those faults injected."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import UsageError

@@ -1,7 +1,5 @@
 """Loading of models from a git revision, as in `HEAD~1:models/raft.py` or `v1.0:raft.py:Raft`."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys

@@ -4,8 +4,6 @@ They are computed from live objects, so they cover constants that came from file
 behavior its data may not determine, such as the module `os`, makes the model undescribable.
 """
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 import dis

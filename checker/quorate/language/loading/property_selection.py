@@ -1,7 +1,5 @@
 """Selection of the properties to check, by name and by kind."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from quorate.data.errors import ParameterError, did_you_mean

@@ -1,7 +1,5 @@
 """One version of the user's files for a whole run, although an editor or git may replace them meanwhile."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import sys

@@ -4,8 +4,6 @@ Python stops at the first one, and no longer knows how its element types were wr
 replaces the marked source. As in `size_hints`, its numbers are only examples.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Collection, Iterator, Mapping

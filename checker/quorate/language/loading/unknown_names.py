@@ -4,8 +4,6 @@ Python stops at the first one. The scan reads the syntax tree instead, so that o
 whatever it cannot be sure of, such as a name that the file rebinds; Python's own error is then still reported.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import importlib.util

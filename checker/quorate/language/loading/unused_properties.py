@@ -1,7 +1,5 @@
 """Rejection of a model's file that creates a property, but neither checks it nor uses it in another way (Q008)."""
 
-from __future__ import annotations
-
 import ast
 import gc
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The construction of plain Python objects from the values of the state. `Type.check` converts them back."""
 
-from __future__ import annotations
-
 import copy
 import functools
 import operator

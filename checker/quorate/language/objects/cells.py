@@ -1,7 +1,5 @@
 """Cells of the state without their keys, such as `self.peer[...].votes`, and what their declarations say about them."""
 
-from __future__ import annotations
-
 import ast
 import functools
 import inspect

@@ -4,8 +4,6 @@ The originals stay as they are, because the compiler, the fingerprints and the u
 collector finds the sets in a constant and `deepcopy` rebuilds it, so no list names the objects that can hold a set.
 """
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import enum

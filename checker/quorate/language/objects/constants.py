@@ -3,8 +3,6 @@
 After `self.acks = NOBODY`, Python's `self.acks.add(n)` changes that constant. The next step must not see this.
 """
 
-from __future__ import annotations
-
 import copy
 import operator
 from collections.abc import Iterator, Mapping

@@ -4,8 +4,6 @@ They are thin subclasses, which add only what the language documents: a `Seq` al
 can be an element of a set. Identity and changes in place are Python's own.
 """
 
-from __future__ import annotations
-
 import copy
 import functools
 import operator

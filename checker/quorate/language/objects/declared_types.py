@@ -1,7 +1,5 @@
 """A model's named types as a step on plain objects sees them: as constructors, patterns and collections of objects."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator
 from typing import Any

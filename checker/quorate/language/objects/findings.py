@@ -1,7 +1,5 @@
 """What is known about the use of objects in one model instance. The compiler and the interpreter both add to it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The execution of code that does not compile. It runs on plain objects, and records what it does to them."""
 
-from __future__ import annotations
-
 import ast
 import functools
 from collections.abc import Callable, Mapping, Sequence

@@ -4,8 +4,6 @@ A part that has not been built is not in the object, so no code can read it unno
 user's classes remain unchanged: a lazy record is an instance of a subclass, whose fields are properties.
 """
 
-from __future__ import annotations
-
 import copyreg
 import functools
 import inspect

@@ -1,7 +1,5 @@
 """The subclasses of `set` and `frozenset` that pick their order. In a step, they stand in for Python's own."""
 
-from __future__ import annotations
-
 import functools
 import operator
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView

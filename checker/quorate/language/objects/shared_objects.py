@@ -5,8 +5,6 @@ unless it changes the object in place or tests its identity, in either place or 
 A *cell* names such a place by its variable and fields, with None for any subscript.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 import functools

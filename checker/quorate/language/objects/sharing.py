@@ -1,7 +1,5 @@
 """The inspection of the objects of a step in CPython: which it shares, changes in place or moves."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextvars import ContextVar

@@ -3,8 +3,6 @@
 Nothing here decides what an alias means: Python does.
 """
 
-from __future__ import annotations
-
 import copy
 import functools
 from collections.abc import Callable, Iterable, Iterator, Mapping

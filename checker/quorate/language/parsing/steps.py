@@ -3,8 +3,6 @@
 Names stay strings, because resolving them needs a type: see `quorate.language.parsing.values`.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Any

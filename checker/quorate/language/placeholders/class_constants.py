@@ -1,7 +1,5 @@
 """The evaluation of constants in a model's class body, such as `init=` values."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.data.errors import ParameterError

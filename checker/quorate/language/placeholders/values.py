@@ -1,7 +1,5 @@
 """What a placeholder means in a model instance, for the compiler and for CPython."""
 
-from __future__ import annotations
-
 import copy
 from collections import deque
 from collections.abc import Callable, Iterable, Mapping

@@ -1,12 +1,11 @@
 """Lowering of the processes of a model class to a program counter variable and one action per yield point."""
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 import enum
 import functools
 import re
+from annotationlib import Format, get_annotations
 from collections.abc import Collection, Iterator
 from types import FunctionType
 from typing import Any
@@ -155,7 +154,7 @@ class _ProcessBuilder:
     def _check_name_clashes(self, splitter: GeneratorSplitter) -> Iterator[TransformError]:
         """Yield an error for each label that is already a member of the model, since steps are named after labels."""
         # Instance attributes of `Model` appear in the class only as annotations.
-        reserved = {name for base in self.model.__mro__ for name in vars(base).get("__annotations__", ())}
+        reserved = {name for base in self.model.__mro__ for name in get_annotations(base, format=Format.STRING)}
         for label, point in splitter.points.items():
             if getattr(self.model, label, None) is not None or label in reserved:
                 message = f"a step cannot be called {label}: the model already uses that name"

@@ -1,7 +1,5 @@
 """The declaration of a process: `@process(i=Worker, fair="weak")` on a generator method."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import inspect

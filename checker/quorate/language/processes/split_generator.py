@@ -3,8 +3,6 @@
 A step executes the same statements, at the same source lines, as CPython does when it resumes the generator.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Parsing of the yield points of a process: `yield "take"`, or `j = yield "take", self.Job`."""
 
-from __future__ import annotations
-
 import ast
 import keyword
 from dataclasses import dataclass

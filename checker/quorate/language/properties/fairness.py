@@ -1,7 +1,5 @@
 """Fairness constraints on a group of actions or a subset of their steps: `fairness = [weak(start, pass_on)]`."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass

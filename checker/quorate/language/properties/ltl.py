@@ -3,8 +3,6 @@
 There is no `next` operator, so every formula is stutter-invariant.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal, assert_never

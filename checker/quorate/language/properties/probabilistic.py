@@ -1,7 +1,5 @@
 """Probabilistic queries: reachability probabilities (`@chance`) and expected rewards (`@expected`)."""
 
-from __future__ import annotations
-
 import types
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Temporal properties: decorators for common liveness patterns, and combinators for arbitrary LTL formulas."""
 
-from __future__ import annotations
-
 import sys
 import types
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The record of the properties that a user's file has created, and that nothing has used yet."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Iterable
 from typing import Any

@@ -1,7 +1,5 @@
 """Instrumentation of a model's functions, so that references and placeholders mean in CPython what they compile to."""
 
-from __future__ import annotations
-
 import ast
 import sys
 from collections.abc import Callable, Sequence

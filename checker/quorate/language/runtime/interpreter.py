@@ -4,8 +4,6 @@ An action that compiles runs on *values*, like compiled code, which gives the sa
 objects (`objects/`).
 """
 
-from __future__ import annotations
-
 import functools
 import importlib
 import itertools

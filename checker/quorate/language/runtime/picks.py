@@ -4,8 +4,6 @@ Code that picks runs once for each sequence of decisions, its *tape*. The tape o
 whatever repeats the step also repeats its picks. `set_order.py` finds the candidates.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextvars import ContextVar

@@ -7,8 +7,6 @@ The rule depends only on the syntax, so a line means the same in every engine. T
 and `compiler/lowering/references.py` gives it to compiled code.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Mapping
 from types import CodeType, FunctionType

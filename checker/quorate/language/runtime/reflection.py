@@ -5,8 +5,6 @@ string names would escape the checks for purity and for the order of sets, and `
 a string may name only state: a variable, a parameter, a type or a field.
 """
 
-from __future__ import annotations
-
 import enum
 import operator
 import string

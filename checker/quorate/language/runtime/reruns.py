@@ -6,8 +6,6 @@
 Both show as an aborted run on values, and the step then runs again on plain objects.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any

@@ -4,8 +4,6 @@ The result of a step must not depend on the hash seed, a step must end, and a co
 mistake. The compiler establishes all this before a search. Here `runtime_hooks` does it while the code runs.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import inspect

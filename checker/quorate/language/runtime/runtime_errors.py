@@ -1,7 +1,5 @@
 """Conversion of exceptions raised in a model's methods into faults with source locations."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The functions that instrumented code calls. `references.py`, `runtime_checks.py` and `set_sources.py` insert them."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import itertools

@@ -4,8 +4,6 @@
 function gets every order from the collection itself.
 """
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from itertools import pairwise

@@ -3,8 +3,6 @@
 Each yields a set that picks its order instead (`objects/python_sets.py`). The hook `callee` does the same for calls.
 """
 
-from __future__ import annotations
-
 import ast
 from types import FunctionType
 from typing import Any

@@ -3,8 +3,6 @@
 Only bytecode is replaced, so fingerprints, diagnostics and the compiler still read the source as it was written.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import sys

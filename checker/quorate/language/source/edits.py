@@ -1,7 +1,5 @@
 """Byte-offset edits of Python source files that preserve their encoding and line endings."""
 
-from __future__ import annotations
-
 import ast
 import difflib
 import functools

@@ -1,7 +1,5 @@
 """Why the user's code hashes a value: to store it, or to look it up."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import opcode

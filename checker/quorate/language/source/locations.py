@@ -1,7 +1,5 @@
 """Source locations of a model's declarations, and syntactic queries on its class body."""
 
-from __future__ import annotations
-
 import ast
 import enum
 import linecache

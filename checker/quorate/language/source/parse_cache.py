@@ -3,8 +3,6 @@
 The syntax trees are shared, so callers must not modify them.
 """
 
-from __future__ import annotations
-
 import ast
 import functools
 import io

@@ -1,7 +1,5 @@
 """The values of the names that a function takes from its closure and its module."""
 
-from __future__ import annotations
-
 import sys
 import types
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Continuations: the code that remains to run at a point of a method that is being split into steps."""
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 from dataclasses import dataclass

@@ -7,8 +7,6 @@ message, so a fair handler ends the repetition.
 Every duplicate may be answered, so no capacity suffices for the replies. A send to a full queue is therefore pruned.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The error raised when a process or transaction cannot be split into steps."""
 
-from __future__ import annotations
-
 import ast
 
 from quorate.data.errors import Diagnostic

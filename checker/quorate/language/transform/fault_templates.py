@@ -2,8 +2,6 @@
 # mypy: disallow-untyped-decorators=False
 """Templates for the variables, actions and guards that `with_faults` adds to a model."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.language.actions import action, receive, require, run_until_send, within

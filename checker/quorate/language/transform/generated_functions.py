@@ -4,8 +4,6 @@ Every node keeps the source position of the code it came from, so diagnostics, d
 user's lines. The generated source is in no file; `generated_tree` returns its syntax tree.
 """
 
-from __future__ import annotations
-
 import ast
 import types
 from collections.abc import Mapping

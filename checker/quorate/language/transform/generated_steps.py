@@ -3,8 +3,6 @@
 The database extension stores what the core needs as attributes of the model class, and only this module reads them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from types import FunctionType

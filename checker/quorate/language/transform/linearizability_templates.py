@@ -1,8 +1,6 @@
 # ruff: noqa: N802, N803
 """Templates for the methods that `linearizable` adds to a model."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.language.display_hints import record_event

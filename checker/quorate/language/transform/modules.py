@@ -5,8 +5,6 @@ coverage reports and tracebacks can quote them. Code that is derived from a meth
 source positions instead: see `generated_functions.py`.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Mapping, Sequence
 from typing import Any

@@ -1,8 +1,6 @@
 # ruff: noqa: N802, N803
 """Templates for the code generated around the statements of a process. A trailing `_` avoids name clashes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.language.actions import require as require_

@@ -1,8 +1,6 @@
 # ruff: noqa: N802, N803
 """Code templates that apply a property template, such as `mutual_exclusion`, to the variables of a model."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.language.transform.templates import template

@@ -4,8 +4,6 @@
 The scenario is simulated as an NFA: PROGRESS has one bit for each position that the run may have reached.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.language.actions import within

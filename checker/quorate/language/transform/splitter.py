@@ -4,8 +4,6 @@ A step runs from one boundary (a `yield`, an SQL statement) along every path to 
 control flow: `if`, `while`, `break`, `continue` and `return`. A subclass decides what is a boundary.
 """
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 from abc import ABC, abstractmethod

@@ -10,8 +10,6 @@ The position of a placeholder determines the kind of part that it accepts:
     **KEYWORDS in a call              a dict from identifiers to expressions
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import keyword

@@ -1,7 +1,5 @@
 """Constructors for small syntax trees, and for variable-length ones that a template cannot express."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Sequence
 

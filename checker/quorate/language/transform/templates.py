@@ -10,8 +10,6 @@ Every upper-case identifier in the body is a placeholder; `substitution.py` list
 called. Its parameters only declare the free names of the body for linters and type checkers.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import functools

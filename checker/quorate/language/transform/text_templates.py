@@ -3,8 +3,6 @@
 They share the substitution of `@template`, but are not checked for missing or unused parts. Prefer `@template`.
 """
 
-from __future__ import annotations
-
 import ast
 import textwrap
 from collections.abc import Mapping

@@ -1,8 +1,6 @@
 # ruff: noqa: N803
 """Templates for the `tick` action, which advances the timers of a model."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.language.actions import require

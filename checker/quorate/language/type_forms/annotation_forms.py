@@ -1,7 +1,5 @@
 """The spellings of an annotation that do not change its meaning: aliases, `Final` and quotes."""
 
-from __future__ import annotations
-
 import itertools
 import types
 import typing

@@ -1,7 +1,5 @@
 """The type of a fixed set of strings, as in `Literal["get", "put"]` or `@action(op=["get", "put"])`."""
 
-from __future__ import annotations
-
 import enum
 import functools
 from typing import Any

@@ -4,8 +4,6 @@ A class body does not know the size of a type, so iterating over one yields a si
 if the code treats all values alike, so only a few forms are allowed.
 """
 
-from __future__ import annotations
-
 import ast
 import itertools
 from collections.abc import Collection, Iterator

@@ -5,8 +5,6 @@ The state holds immutable values. Reading `self.log[i]` returns a snapshot that 
 `quorate.language.runtime.references` makes a local follow all other writes too.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

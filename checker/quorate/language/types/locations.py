@@ -4,8 +4,6 @@ A location is a variable and a path of keys. The object that it held may later b
 position of a sequence. The working state logs these moves, so that a location can catch up with them.
 """
 
-from __future__ import annotations
-
 import itertools
 import sys
 from collections.abc import Mapping

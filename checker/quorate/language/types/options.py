@@ -1,7 +1,5 @@
 """The option type and the empty (bottom) type."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.language.types.base import Type

@@ -1,7 +1,5 @@
 """The plain Python objects that stand for the values of a `Record` or a `Message` while code runs on objects."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

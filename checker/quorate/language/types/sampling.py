@@ -1,7 +1,5 @@
 """Random sampling of well-typed values, regardless of reachability."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

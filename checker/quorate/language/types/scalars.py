@@ -1,7 +1,5 @@
 """Scalar types: Booleans, integers, enums and nodes."""
 
-from __future__ import annotations
-
 import enum
 import functools
 from collections.abc import Callable, Iterable

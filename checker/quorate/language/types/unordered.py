@@ -5,8 +5,6 @@ each element is a nondeterministic choice. `runtime/picks.py` runs a step once f
 elements need n! runs. Quorate's own code avoids that cost with `members` and `without_picks`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextvars import ContextVar
 from typing import Any

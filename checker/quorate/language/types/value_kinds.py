@@ -1,7 +1,5 @@
 """The groups of Python values that may equal each other."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Mapping, Set
 from numbers import Real

@@ -4,8 +4,6 @@ The reference semantics counts versions up without limit. A packed state stores 
 use. A model can only compare versions, so ranks preserve its behavior and make the state space finite.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any

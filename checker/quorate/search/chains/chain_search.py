@@ -1,7 +1,5 @@
 """Breadth-first search in which a whole chain is one edge. Paths are restored with all their single steps."""
 
-from __future__ import annotations
-
 import ctypes
 import itertools
 from collections.abc import Callable, Iterable, Iterator

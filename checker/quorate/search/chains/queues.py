@@ -1,7 +1,5 @@
 """The queues in which a thread collects the states of its chains."""
 
-from __future__ import annotations
-
 import ctypes
 import enum
 from typing import NamedTuple

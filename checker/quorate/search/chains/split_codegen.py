@@ -1,7 +1,5 @@
 """LLVM code generation for the functions that sort successors into the queues of `queues.py`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from quorate.codegen import collections

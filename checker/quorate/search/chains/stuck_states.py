@@ -1,7 +1,5 @@
 """Detection of transient states in which no message can be delivered, so that `late=` prunes every step."""
 
-from __future__ import annotations
-
 import ctypes
 import re
 

@@ -3,8 +3,6 @@
 A use of a variable that has no rule here counts as a read of all its cells, at an unknown key.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any, Literal, NamedTuple
 

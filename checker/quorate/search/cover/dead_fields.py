@@ -1,7 +1,5 @@
 """Liveness analysis of an actor's private fields by its role: Raft's `nextIndex` is dead unless `role` is LEADER."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from contextlib import suppress

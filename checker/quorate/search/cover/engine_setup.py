@@ -1,7 +1,5 @@
 """The construction of an engine for a layout, and the errors by which the engine asks to be constructed again."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

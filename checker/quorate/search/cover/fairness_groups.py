@@ -1,7 +1,5 @@
 """The numbering of fairness groups, for the covering search of liveness."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import NamedTuple

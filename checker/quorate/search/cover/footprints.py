@@ -1,7 +1,5 @@
 """The cells that the stubs access, learned from their runs. Decision 32 shows why a search may rely on them."""
 
-from __future__ import annotations
-
 import functools
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The bits of a plan's cells in a local state, and the conversion of the exact search's states."""
 
-from __future__ import annotations
-
 import functools
 import operator
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """The search of a system with stubs, by covering or by joins. It starts again whenever a run contradicts its plan."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path

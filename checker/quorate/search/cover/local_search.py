@@ -1,7 +1,5 @@
 """The common driver of the engines that work on local states: it compiles the model's steps, and runs an engine."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import math

@@ -1,7 +1,5 @@
 """The side conditions of the covering search. A cell that meets none of them stays in the key, which is exact."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping
 from functools import partial

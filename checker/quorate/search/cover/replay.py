@@ -1,7 +1,5 @@
 """The execution of the model that leads to a finding of a covering search, replayed in CPython."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -11,8 +11,6 @@ field or message type) that steps change must therefore be one of:
   total in any order, so its guards still hold.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The driver of a covering search, which restarts with fewer reductions if one of them turns out not to apply."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

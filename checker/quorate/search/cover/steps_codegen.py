@@ -4,8 +4,6 @@ They work on a *local state*, which lacks the messages that are compared by incl
 an argument, and a send is written to the output, so the cost of a step does not depend on the size of the network.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from typing import Any, NamedTuple

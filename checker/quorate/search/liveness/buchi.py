@@ -4,8 +4,6 @@ The tableau construction follows Gerth, Peled, Vardi and Wolper, Simple on-the-f
 temporal logic, 1995. A state is a set of next-state obligations; states with equal expansions are merged.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple, assert_never

@@ -1,7 +1,5 @@
 """The states that a constraint drops. Like an invariant, a formula or a refinement can fail on the step into one."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
 from collections.abc import Callable, Iterable, Iterator, Mapping

@@ -4,8 +4,6 @@ A permutation is stored as an order: position p of a representative holds the no
 Its effect on anything else is composed from the effects of swapping two adjacent nodes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 

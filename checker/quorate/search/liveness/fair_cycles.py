@@ -4,8 +4,6 @@ If the Büchi automaton of the negated formula has one state, as for `always(eve
 state graph is searched directly. Otherwise the product of the graph and the automaton is built.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The translation of fairness constraints into tables of edge labels."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Collection, Iterable

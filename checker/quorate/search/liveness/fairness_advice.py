@@ -1,7 +1,5 @@
 """Translation of missing fairness constraints into declarations that a model's author can write."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

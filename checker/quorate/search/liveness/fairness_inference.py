@@ -1,7 +1,5 @@
 """Inference of the fairness that a property needs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The explored state graph in compressed sparse row form, with reachability, SCC and fair-cycle algorithms."""
 
-from __future__ import annotations
-
 import copy
 import ctypes
 import itertools

@@ -4,8 +4,6 @@ The graph is in compressed sparse row form. State s has the edges `offsets[s]` (
 target (u32, or `NO_TARGET`) and a label (u16). Per state, `marks` has a `StateMark` byte and `low` a u32.
 """
 
-from __future__ import annotations
-
 import ctypes
 import enum
 from collections.abc import Callable

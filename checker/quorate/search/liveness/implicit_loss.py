@@ -5,8 +5,6 @@ the safety verdicts. A temporal property must hold in both, because the lossy mo
 each message, and so does not include every fair run of the first (see `language/fair_loss.py`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Construction of lasso counterexamples: a short path from an initial state into a fair cycle."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The states and traces of paths and lassos in the state graph."""
 
-from __future__ import annotations
-
 from quorate.data.reasons.trace_notes import UnrecoverableStates
 from quorate.data.trace import Trace
 from quorate.execution.conditions import condition_holds

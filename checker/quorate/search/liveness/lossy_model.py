@@ -1,7 +1,5 @@
 """The variant of a model in which each default network without `loss=` has `loss=True`, and the use of its verdicts."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A property passes if it also holds without the lucky steps. Otherwise CPython lo
 real (see `execution/pick_orders.py`), and without such an order the verdict is inconclusive.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Sequence
 

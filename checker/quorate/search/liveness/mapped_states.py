@@ -1,7 +1,5 @@
 """Application of a refinement mapping to packed states, producing packed states of the target model."""
 
-from __future__ import annotations
-
 import ctypes
 from collections.abc import Callable
 from typing import Any

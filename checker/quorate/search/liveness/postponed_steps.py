@@ -24,8 +24,6 @@ postponed steps count as disabled. A weakly fair group is starved only if every 
 excused only if they all postpone it, so its postponed steps count as disabled only on cycles of such states.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Sequence
 from dataclasses import replace

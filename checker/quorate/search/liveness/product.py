@@ -1,7 +1,5 @@
 """The synchronous product of a state graph and a Büchi automaton."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any

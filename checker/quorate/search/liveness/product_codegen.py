@@ -1,8 +1,6 @@
 """LLVM code generation for the product of a state graph and a Büchi automaton. A node pairs a graph state with an
 entry: the automaton's state after reading that graph state, plus the acceptance bits of the transition."""
 
-from __future__ import annotations
-
 import ctypes
 import enum
 from collections.abc import Callable, Iterator

@@ -5,8 +5,6 @@ executions as a model in which the action stops there. `postponed_steps.py` has 
 Any other pruning leaves the property undecided.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

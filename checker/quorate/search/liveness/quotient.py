@@ -1,8 +1,6 @@
 """The state graph of a search with symmetry reduction: one state per orbit, and edges annotated with permutations
 (Emerson and Sistla, Utilizing symmetry when model-checking under fairness assumptions, 1997)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

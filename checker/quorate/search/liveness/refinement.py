@@ -4,8 +4,6 @@ A compiled refinement mapping is applied to all states. The abstract model expan
 concrete edge is looked up among those steps (Abadi and Lamport, The existence of refinement mappings, 1991).
 """
 
-from __future__ import annotations
-
 import copy
 import itertools
 from collections.abc import Iterator, Sequence

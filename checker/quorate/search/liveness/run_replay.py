@@ -1,8 +1,6 @@
 """Replay of the runs that decide a temporal property, in native Python. It confirms that every step is a step of the
 model, that a cycle is fair, and that the property is violated."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any

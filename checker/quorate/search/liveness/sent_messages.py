@@ -1,7 +1,5 @@
 """The messages that a handler can receive in the explored states, which are usually few of its type's values."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any
 

@@ -5,8 +5,6 @@ The representatives along a path name the nodes differently, so the fairness gro
 contains a fair cycle through all its states exactly if each of its threads is treated fairly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

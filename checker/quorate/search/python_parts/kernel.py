@@ -1,7 +1,5 @@
 """A kernel that has CPython run some actions and properties, behind the entry points of a compiled one."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator
 from contextlib import contextmanager

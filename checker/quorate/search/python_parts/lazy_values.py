@@ -3,8 +3,6 @@
 A cell is a variable, an entry or a field of another cell, or the messages of one type in a bit set.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any

@@ -7,8 +7,6 @@ A run stands for all keys that agree on what it has read. An image may read othe
 the checked run also reads their preimages.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator, Sequence
 from pathlib import Path

@@ -5,8 +5,6 @@ with an earlier run on the cells of one path has that run's result. A step that 
 its result has the outcomes of all these runs.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress

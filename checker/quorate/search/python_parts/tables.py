@@ -1,7 +1,5 @@
 """The tables from which machine code takes the results of stubs. It calls Python only for a key that they lack."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import time

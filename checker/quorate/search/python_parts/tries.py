@@ -3,8 +3,6 @@
 A key is a packed state, and some further words of inputs. An inner node selects a child by some bits of one word.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """A network of which a step has read nothing, so that the step's updates of it hold for any contents."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 The static check has already decided that the code may break symmetry. Nothing here changes that decision.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 

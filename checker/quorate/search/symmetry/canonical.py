@@ -1,7 +1,5 @@
 """Canonicalization of packed states: maps a state to its orbit's representative and computes the orbit's size."""
 
-from __future__ import annotations
-
 import ctypes
 import math
 import time

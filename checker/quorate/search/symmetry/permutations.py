@@ -1,7 +1,5 @@
 """Node permutations: the types that they affect, and how a transposition maps the ranks of a type's values."""
 
-from __future__ import annotations
-
 import functools
 import math
 from collections.abc import Iterable

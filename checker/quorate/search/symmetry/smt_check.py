@@ -1,7 +1,5 @@
 """SMT-based symmetry check: z3 proves that an action or property commutes with every adjacent node transposition."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

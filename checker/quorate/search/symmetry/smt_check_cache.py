@@ -1,7 +1,5 @@
 """Rechecking of suspected asymmetries with z3, with the answers cached on disk."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from itertools import compress

@@ -1,7 +1,5 @@
 """LLVM code generation for a transposition: swapping two adjacent nodes wherever they occur in a packed value."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -4,8 +4,6 @@ A model may need `.index` for only one of its topologies, for example. The compi
 only for ordered nodes to the operator "rank", so without it the static symmetry check applies to them too.
 """
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The `check` command: runs one check or a parameter sweep, and writes the report in the requested format."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Mapping

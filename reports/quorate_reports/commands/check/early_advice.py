@@ -1,7 +1,5 @@
 """The advice that a long search prints once, while it runs."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 

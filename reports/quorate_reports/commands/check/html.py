@@ -1,7 +1,5 @@
 """The report of a check as a single, self-contained HTML file."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """`quorate check --only-read`: reports the diagnostics of models without exploring their state spaces."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass, fields, replace

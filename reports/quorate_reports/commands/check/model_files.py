@@ -1,7 +1,5 @@
 """Static detection of the files that define a model, so that helper modules, scripts and tests are not executed."""
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import importlib

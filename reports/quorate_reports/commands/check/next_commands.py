@@ -1,7 +1,5 @@
 """Follow-up commands that are suggested after a check, ready to copy and run."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress

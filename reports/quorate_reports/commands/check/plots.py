@@ -1,7 +1,5 @@
 """Small bar charts as inline SVG. Labels are left to the surrounding HTML, so that they do not scale with the chart."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Automatic fallback to a disk-based search when the in-memory search runs out of memory."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Sequence
 from pathlib import Path

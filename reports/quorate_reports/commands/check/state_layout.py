@@ -1,7 +1,5 @@
 """Output of `--show-layout`: the bit layout of a packed state, as text and as JSON."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.nouns import pluralize

@@ -1,7 +1,5 @@
 """The strategy and the properties that a command line selects."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from quorate.analyses.check.strategy import default_strategy

@@ -1,7 +1,5 @@
 """The results of a parameter sweep as a table, with one row per parameter assignment and one column per property."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from quorate.data.nouns import pluralize

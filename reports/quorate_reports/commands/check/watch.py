@@ -1,7 +1,5 @@
 """`quorate check --watch`: repeats the check whenever one of the model's source files is saved."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable
 from dataclasses import replace

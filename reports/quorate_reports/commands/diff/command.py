@@ -1,7 +1,5 @@
 """The `diff` command: compare the behaviors of two versions of a model."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The options of the `diff` command, and instantiation of the models to compare."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Text and JSON reports of the behavioral difference between two model versions."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

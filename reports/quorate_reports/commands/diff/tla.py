@@ -1,7 +1,5 @@
 """The `diff` command for comparing a model with a TLA+ specification."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

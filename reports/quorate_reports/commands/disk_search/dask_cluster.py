@@ -1,7 +1,5 @@
 """Connect to a Dask cluster for a distributed search."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any

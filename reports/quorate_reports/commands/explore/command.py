@@ -1,7 +1,5 @@
 """The `explore` command: serves the interactive explorer to one user while a check runs in the background."""
 
-from __future__ import annotations
-
 import socket
 import threading
 from collections.abc import Callable

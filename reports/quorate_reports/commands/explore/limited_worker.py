@@ -3,8 +3,6 @@
 A thread would not do: `sum(range(10**12))` cannot be interrupted, and it holds the GIL throughout.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The explorer's HTML pages: the current state, the path to it, the next steps and the values of the properties."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The explorer as a read-only Starlette application that rejects unknown hosts and cross-origin requests."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ipaddress

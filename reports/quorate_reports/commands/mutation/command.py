@@ -1,7 +1,5 @@
 """The `quorate mutate` command, which runs mutation testing and reports the score and the surviving mutants."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The text and JSON reports of `quorate mutate`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path

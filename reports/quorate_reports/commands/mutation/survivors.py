@@ -1,7 +1,5 @@
 """The `--survivors` file: reviewed surviving mutants, each with the reason why no property kills it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The `new` command: writes a starter model, or copies a shipped protocol into a folder."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """The files of a first suite for the user's own model: its sources, searches at nearby sizes, and a proof."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The caveats of a proof report: bounds, runtime errors that were not excluded, and skipped properties."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 

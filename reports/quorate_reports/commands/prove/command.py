@@ -1,7 +1,5 @@
 """The `prove` command: proof by induction, bounded model checking, or lemma inference."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Callable, Sequence

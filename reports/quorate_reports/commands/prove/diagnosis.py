@@ -1,7 +1,5 @@
 """The report of a failed proof by its causes: each lemma that fails, after which actions, and why."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import assert_never

@@ -1,7 +1,5 @@
 """Text and JSON reports for `prove --find-lemmas`: the inferred lemmas as Python source, and search statistics."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any

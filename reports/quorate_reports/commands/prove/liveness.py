@@ -1,7 +1,5 @@
 """The part of a proof report that explains why each liveness proof succeeded or failed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 

@@ -1,7 +1,5 @@
 """The parts of a proof report that tell the user what to do next: rewrites, assumptions and the missing lemma."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Save inferred lemmas as a Python module that a model can import into its `lemmas` list."""
 
-from __future__ import annotations
-
 import ast
 import hashlib
 import keyword

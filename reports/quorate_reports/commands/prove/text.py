@@ -1,7 +1,5 @@
 """The text report of a proof: the verdict, proof dependencies, and counterexamples for unproved properties."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path

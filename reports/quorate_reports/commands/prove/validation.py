@@ -1,7 +1,5 @@
 """The lines of a report about translation validation: a withdrawn proof, and what was compared only in part."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """The `show` command: dispatches to the trace viewer or the state graph, depending on its argument."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Output of `show --why`: explains why a step is enabled or disabled in a state, as text and as JSON."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.execution.explanation.explain_step import Attempt

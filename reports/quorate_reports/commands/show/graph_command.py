@@ -1,7 +1,5 @@
 """`quorate show MODEL`: the state graph, either complete, grouped by expressions, or limited to a trace's vicinity."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Literal, assert_never, get_args
 

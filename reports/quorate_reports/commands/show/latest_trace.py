@@ -1,7 +1,5 @@
 """Selection of the saved trace that `quorate show` displays when the user names no trace file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from quorate.data.errors import UsageError

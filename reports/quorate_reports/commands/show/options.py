@@ -1,7 +1,5 @@
 """The options of the `show` command, and helpers common to showing traces and state graphs."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, fields
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """JSON output for the replay of a saved trace."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Text output for the replay of a saved trace: its outcome, and the changes in the model since it was saved."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import assert_never
 

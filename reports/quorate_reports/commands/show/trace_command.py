@@ -1,7 +1,5 @@
 """`quorate show TRACE`: replays a saved trace in the current model, then displays or exports it."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The `--only`, `--hide`, `--full` and `--eval` options, which select the values shown for each state of a trace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The `simulate` command: run random walks and report the result in the format of `check`."""
 
-from __future__ import annotations
-
 import json
 import sys
 import time

@@ -1,7 +1,5 @@
 """The short form of a summary: one block for a model whose listed properties are all proved for any size."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The `test` command: run suites, compare the results with their baselines, and write a report."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from contextlib import closing, nullcontext

@@ -1,7 +1,5 @@
 """The claims of all checks about one property of one model, and their wording in the summary."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The result of a suite run for GitHub Actions: annotations, and a job summary with diagrams."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

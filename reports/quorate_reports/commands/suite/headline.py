@@ -1,7 +1,5 @@
 """The headline of a suite's report: the answer, with its reason."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import assert_never
 

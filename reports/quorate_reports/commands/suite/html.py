@@ -1,7 +1,5 @@
 """The HTML report of a suite run: the answer, the summary, each check and each counterexample."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Wording for the claims that a run has lost."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from quorate.analyses.suite.claim import LostClaim

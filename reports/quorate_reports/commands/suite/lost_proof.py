@@ -1,7 +1,5 @@
 """The explanation of a proof that a suite expects to pass, but that is inconclusive."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from quorate.analyses.suite.outcome import CheckOutcome

@@ -1,7 +1,5 @@
 """The result of a suite run as Markdown, for a pull request."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

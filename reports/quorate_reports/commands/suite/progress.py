@@ -1,7 +1,5 @@
 """Suite progress on standard error: a live table on a terminal, or otherwise lines on finished checks."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """The lemmas behind each proof of a suite, for its HTML report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 Heavy imports are deferred, because pytest loads this module in every project that has Quorate installed.
 """
 
-from __future__ import annotations
-
 import importlib
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Rendering of a suite's result for the Python API."""
 
-from __future__ import annotations
-
 from quorate.analyses.suite.result import SuiteResult
 from quorate.host import shell
 from quorate_reports.commands.suite.report import SuiteReport

@@ -1,7 +1,5 @@
 """The result of a suite run, and its JSON format."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass
 from functools import cached_property

@@ -4,8 +4,6 @@ A phrase names only configurations that were checked. A Boolean or enum paramete
 network option that it omits is as declared, and a fault that it omits was not injected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from quorate.analyses.suite.claim import ParameterValue

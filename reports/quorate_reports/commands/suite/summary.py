@@ -1,7 +1,5 @@
 """The summary of a suite run: the strongest verdict on each property, with its scope and assumptions."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

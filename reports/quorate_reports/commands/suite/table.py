@@ -1,7 +1,5 @@
 """The tables of `quorate test`: the summary, the verdicts of each check, and the expected violations."""
 
-from __future__ import annotations
-
 import itertools
 import textwrap
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The text report of `quorate test`, and the files that it saves: counterexamples and the HTML report."""
 
-from __future__ import annotations
-
 import itertools
 import os
 from collections import Counter

@@ -1,7 +1,5 @@
 """Lane names for the steps that run on no node."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ A message leaves its step, descends in a track next to the sender's lane, and tu
 receives it. Labels stay clear of the tracks, so no arrow crosses a label.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from quorate_reports.diagrams.sequence.diagram_data import MessageArrow

@@ -1,7 +1,5 @@
 """Construction of the sequence diagram of a trace."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

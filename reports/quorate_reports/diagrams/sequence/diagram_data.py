@@ -1,7 +1,5 @@
 """The data model of a sequence diagram: a lane per node or shared variable, a row per step, an arrow per message."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The labels of a sequence diagram, each wrapped to a given width: steps, messages, state, milestones and notes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from math import ceil

@@ -1,7 +1,5 @@
 """The roles in the headers of a diagram's lanes, such as "learner" in "s2, learner"."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from quorate.data.trace import StatePath

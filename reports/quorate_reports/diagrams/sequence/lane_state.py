@@ -1,8 +1,6 @@
 """Selection of the state that a sequence diagram draws on its lanes: on a node's lane if it belongs to that node,
 otherwise on a lane of its own."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """The form in which a value is drawn on a lane: a color, a badge, a row of cells, a row of dots or text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import cycle

@@ -1,7 +1,5 @@
 """The steps that last wrote the values that decide a verdict."""
 
-from __future__ import annotations
-
 from quorate.data.trace import Data, StatePath, Trace
 from quorate_reports.diagrams.sequence.tracked_variables import is_same_key, messages_in, record_fields
 from quorate_reports.text.values import format_value

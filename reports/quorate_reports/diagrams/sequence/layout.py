@@ -5,8 +5,6 @@ horizontal arrow has a height of its own. Labels therefore overlap neither each 
 milestone covers a lane.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The legend of a sequence diagram, which explains only the colors and marks that the diagram uses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from quorate_reports.diagrams.sequence.arrow_routing import call_arrow, link, pull_arrow, straight_arrow

@@ -1,7 +1,5 @@
 """Mermaid output for sequence diagrams, for pasting into pull requests and Markdown documents."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

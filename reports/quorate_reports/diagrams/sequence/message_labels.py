@@ -1,7 +1,5 @@
 """The choice of the fields that label each message of a diagram."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

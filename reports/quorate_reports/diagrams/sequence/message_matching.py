@@ -1,7 +1,5 @@
 """Matching of the message receives in a trace to their sends, including lost and duplicated messages."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The overview of a long trace: the state at a few turning points, and the steps between them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass
 from itertools import chain, pairwise

@@ -1,7 +1,5 @@
 """The captions of the overview: the steps between two panels, with a line for each run of steps by one node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby, pairwise, product
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The places of the values in the overview. A variable has the same place for every node and in every panel."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import chain

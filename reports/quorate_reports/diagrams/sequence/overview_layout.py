@@ -1,7 +1,5 @@
 """Pixel layout of the overview's panels. A node has the same height in all of them, so that rows read across."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import accumulate, chain

@@ -1,7 +1,5 @@
 """The rounds of a run, such as terms or ballots. They are read from the trace alone, so a stored trace has them too."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The drawing primitives of a sequence diagram, and measured blocks of them that can be stacked and wrapped."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

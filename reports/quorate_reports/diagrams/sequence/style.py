@@ -1,7 +1,5 @@
 """The CSS of SVG sequence diagrams, with light and dark themes."""
 
-from __future__ import annotations
-
 from quorate_reports.diagrams.palette import DARK, FONT, LIGHT, MONO_FONT, SHADES, Palette, blend
 
 BASE_CSS = f"""

@@ -1,7 +1,5 @@
 """Rendering of a sequence diagram as a self-contained SVG document with light and dark themes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import groupby

@@ -1,7 +1,5 @@
 """Rendering of a sequence diagram with box-drawing characters, with each step's changes next to the lanes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import accumulate
 

@@ -1,7 +1,5 @@
 """The values on the lanes of a sequence diagram as plain text, for the terminal and for Mermaid."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from quorate_reports.diagrams.sequence.diagram_data import SequenceDiagram

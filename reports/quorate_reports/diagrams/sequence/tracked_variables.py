@@ -1,7 +1,5 @@
 """A variable, or a component of one, followed through the rows of a sequence diagram."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

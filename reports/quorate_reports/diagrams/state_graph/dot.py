@@ -1,7 +1,5 @@
 """Rendering of a state graph in the Graphviz DOT language."""
 
-from __future__ import annotations
-
 import textwrap
 
 from quorate.analyses.show.results import StateGraph

@@ -1,7 +1,5 @@
 """Reduction of the graph around a trace to the trace itself, with its side branches as counts."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

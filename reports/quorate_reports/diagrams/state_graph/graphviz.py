@@ -1,7 +1,5 @@
 """Rendering of DOT source with the optional Graphviz program `dot`."""
 
-from __future__ import annotations
-
 import shutil
 
 from quorate.data.errors import UsageError

@@ -1,7 +1,5 @@
 """Export of state graphs as JSON and GraphML (Brandes et al., "GraphML Progress Report", 2001)."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 from xml.etree import ElementTree

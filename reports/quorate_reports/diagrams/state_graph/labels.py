@@ -1,7 +1,5 @@
 """The format-independent content of a state graph drawing: node text, edge labels and the legend."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

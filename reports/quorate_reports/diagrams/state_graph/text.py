@@ -1,7 +1,5 @@
 """A text summary of a state graph: counts of states and steps by flag, group and action."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from quorate.analyses.show.results import StateGraph, StateNode

@@ -1,7 +1,5 @@
 """The `agent install` command, which copies Quorate's skill to where coding agents look for it in a project."""
 
-from __future__ import annotations
-
 import codecs
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Execution of a command in a time- and memory-limited subprocess, where a model cannot disturb the MCP server."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

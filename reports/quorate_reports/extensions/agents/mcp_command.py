@@ -1,7 +1,5 @@
 """The `mcp` command, which starts the Model Context Protocol server for coding agents."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Validation that every path an agent passes to a tool is inside the project folder."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The tools of the MCP server. Each wraps a Quorate command and returns a short result with a suggested next step."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """Compact tool results: a verdict, at most 40 lines of the command's output, and a suggested next step."""
 
-from __future__ import annotations
-
 from typing import TypedDict
 
 from quorate.data.errors import Exit

@@ -3,8 +3,6 @@
 Imports of the checker are deferred, because pytest loads this module in every project that has Quorate installed.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Iterator
 from pathlib import Path

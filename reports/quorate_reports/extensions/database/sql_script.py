@@ -1,7 +1,5 @@
 """Export of a database model's counterexample as a SQL script, with a column per client and a line per statement."""
 
-from __future__ import annotations
-
 import textwrap
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The `check-log` command, which checks that a program's log is a behavior of its model."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The part of the `check-log` report that describes the input: how files were merged, and which lines were not used."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.nouns import pluralize

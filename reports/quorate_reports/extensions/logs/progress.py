@@ -1,7 +1,5 @@
 """The progress line of `check-log`, and its note about a model that does not compile."""
 
-from __future__ import annotations
-
 import sys
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The part of the `check-log` report that describes a line that the model rejects."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The `chance` command: compute reachability probabilities and expected step counts."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import dataclass

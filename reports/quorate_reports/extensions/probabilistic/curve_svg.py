@@ -1,7 +1,5 @@
 """Render line charts as self-contained SVG documents with light and dark themes."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The HTML report of `chance`: each answer with its distribution curve and, if computed, its most likely execution."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The JSON report of `chance`."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

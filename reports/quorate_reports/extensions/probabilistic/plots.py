@@ -1,7 +1,5 @@
 """Plots for `chance`: cumulative probability by step count, or answers across a parameter sweep."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from quorate.data.errors import UsageError

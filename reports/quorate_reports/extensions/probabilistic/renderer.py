@@ -1,7 +1,5 @@
 """Rendering of a `ChanceResult` for the Python API: `repr`, `str` and notebook display."""
 
-from __future__ import annotations
-
 from html import escape
 
 from quorate.extensions.probabilistic.results import ChanceResult

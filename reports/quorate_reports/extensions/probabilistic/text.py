@@ -1,7 +1,5 @@
 """The text report of `chance`: each probability or expected step count, with its bounds and caveats."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """The `quorate receipt` command, which builds and saves a one-page assurance report or verifies a saved one."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Comparison of a saved receipt with a recomputed one, claim by claim."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

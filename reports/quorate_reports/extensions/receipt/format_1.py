@@ -5,8 +5,6 @@ would have worded them. Equal results then give equal sentences, and an edited s
 format 1 could not express keeps its current wording, so it confirms nothing.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Mapping, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """A receipt's results in format 2, which may call an instance of a property `served(n1)` instead of `served(c1)`."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

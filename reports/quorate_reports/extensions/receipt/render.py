@@ -1,7 +1,5 @@
 """Rendering of a receipt as terminal text, Markdown and JSON."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """The rows of a receipt, shared by all output formats: a summary, findings and hints for each topic."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal

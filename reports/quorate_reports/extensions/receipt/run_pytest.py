@@ -1,7 +1,5 @@
 """Execution of a receipt's conformance tests in a pytest subprocess, as their author would run them."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """`quorate receipt --verify`: check that a saved receipt's files are unchanged and that its results reproduce."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Callable, Iterable, Mapping

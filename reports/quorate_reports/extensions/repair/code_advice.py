@@ -1,7 +1,5 @@
 """Advice, in English, on how to apply a model's repair to the real code that the model describes."""
 
-from __future__ import annotations
-
 import ast
 import os
 import re

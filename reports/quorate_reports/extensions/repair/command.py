@@ -1,7 +1,5 @@
 """The `quorate mend` command, which searches for repairs of a model and optionally applies one."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """HTML reports for `mend`: a standalone page and a notebook cell."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from html import escape
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The JSON report of `mend`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from quorate.data.errors import Exit

@@ -1,7 +1,5 @@
 """The saved list of repairs, from which `--apply N` writes exactly what was shown under that number."""
 
-from __future__ import annotations
-
 import inspect
 import json
 import sys

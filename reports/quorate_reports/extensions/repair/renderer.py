@@ -1,7 +1,5 @@
 """Rendering of a `MendResult` for the Python API: `repr`, `str` and notebook display."""
 
-from __future__ import annotations
-
 from quorate.extensions.repair.results import MendResult
 from quorate_reports.extensions.repair.text import repair_headline, write_repairs
 from quorate_reports.text.console import API_WIDTH, TextPage

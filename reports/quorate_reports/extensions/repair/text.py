@@ -1,7 +1,5 @@
 """The text report of `mend`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from quorate.data.errors import join_names

@@ -4,8 +4,6 @@ Objects allow additional properties. A report of a later release that only adds 
 against an old schema. The tests forbid additional properties, which ensures that every current key is in its schema.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

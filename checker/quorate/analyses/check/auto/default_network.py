@@ -7,8 +7,6 @@ An overflow of the declared network is the one error that it cannot show. A mode
 guards that read the network, is first relaxed: see `relaxation.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The choice of the engines that run beside an exact search, and the two that only look for violations."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack, closing
 from dataclasses import replace
 from functools import cached_property, partial

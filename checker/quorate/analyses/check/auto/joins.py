@@ -1,7 +1,5 @@
 """Joins beside the leading search. They only prove: after an alarm, the other engines continue without them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace

@@ -5,8 +5,6 @@ threads, covering prepares its next turn meanwhile. Work is computed from counts
 does not depend on the machine or on the number of threads.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable

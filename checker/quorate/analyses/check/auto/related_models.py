@@ -1,7 +1,5 @@
 """Models that differ from the declared one in their networks, and the replay of their runs in the declared one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
 from dataclasses import replace

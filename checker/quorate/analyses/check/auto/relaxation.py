@@ -10,8 +10,6 @@ The source is rewritten, because covering replays its paths in CPython. The cond
 in such a loop, so a probe that compiles has none. Any other use of the guard, such as `enabled`, reads the network.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """The interface of the engines that run beside an exact search."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable
 from dataclasses import replace

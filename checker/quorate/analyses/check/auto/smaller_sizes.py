@@ -1,7 +1,5 @@
 """Searches of a model with lower bounds and the same nodes, which find most bugs sooner but never pass a check."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

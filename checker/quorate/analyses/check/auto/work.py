@@ -1,7 +1,5 @@
 """Estimates of an engine's work from its counts. They are within a factor of about four on the corpus."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.codegen.kernel import Kernel

@@ -1,7 +1,5 @@
 """A limit on the recheck's work that does not depend on the machine."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from typing import Any

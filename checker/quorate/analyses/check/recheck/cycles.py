@@ -1,7 +1,5 @@
 """Detection of a fair cycle on which no obligation is postponed forever."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping, Sequence, Set
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The comparison of a search's result with plain Python: of all its states if they are few, and else of a sample."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The comparison of single states of a search with plain Python, for a search that is too large to repeat."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable, Iterator
 from typing import NoReturn, Protocol

@@ -1,7 +1,5 @@
 """The state graph of a model, computed on demand in plain Python."""
 
-from __future__ import annotations
-
 import functools
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator

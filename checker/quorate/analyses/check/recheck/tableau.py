@@ -1,7 +1,5 @@
 """LTL model checking by unfolding a formula along the state graph, without building an automaton first."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Collection, Container, Iterable

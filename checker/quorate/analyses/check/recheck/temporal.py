@@ -1,7 +1,5 @@
 """The recheck of temporal properties: LTL formulas, `recoverable` and refinement."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Container, Mapping
 
 from quorate.analyses.check.recheck.cycles import Arc, Vertex, has_fair_cycle

@@ -1,7 +1,5 @@
 """Violations of safety in plain Python."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

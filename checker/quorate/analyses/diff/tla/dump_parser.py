@@ -1,7 +1,5 @@
 """A parser for the state graph that TLC writes with `-dump dot,actionlabels`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 A specification may use a function of tuples where the model nests maps, and may omit keys whose value is constant.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 
 from quorate.analyses.diff.tla.tlc_values import TlaFunction, TlaValue

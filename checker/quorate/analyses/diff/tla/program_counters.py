@@ -1,7 +1,5 @@
 """Splitting of PlusCal's single `pc` variable into the model's program counters, one per kind of process."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from quorate.analyses.diff.tla.tlc_values import TlaFunction, TlaValue

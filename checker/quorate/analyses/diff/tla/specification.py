@@ -1,7 +1,5 @@
 """Comparison of a model's state graph with the graph that TLC found for a TLA+ specification."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Invocation of the user's installation of TLC, the TLA+ model checker, to dump a specification's state graph."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

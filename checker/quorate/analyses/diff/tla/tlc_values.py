@@ -1,7 +1,5 @@
 """TLA+ values, and a parser for the syntax in which TLC prints them."""
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Iterator

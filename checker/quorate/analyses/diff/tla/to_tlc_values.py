@@ -1,7 +1,5 @@
 """Conversion of model values to terms, a hashable form that can be compared with TLC's values."""
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Shape inference for a model's values, used to convert TLA+ values to the model's names and structure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Heuristic matching of a TLA+ specification's variables and symbolic values to a model's."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

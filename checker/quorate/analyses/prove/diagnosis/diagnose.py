@@ -4,8 +4,6 @@ The Houdini loop drops a lemma at its first failure, after which every proof tha
 lemmas stay assumed, so each obligation that fails is a cause and none is a consequence.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

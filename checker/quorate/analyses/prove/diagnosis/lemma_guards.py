@@ -4,8 +4,6 @@ A change of the model often falsifies a lemma only in a role in which a node ign
 survive the known counterexamples and a search for more. It is suggested only if the proof then passes.
 """
 
-from __future__ import annotations
-
 import ast
 import hashlib
 import itertools

@@ -5,8 +5,6 @@ source therefore gets a variant that also counts the nodes which can still quali
 no step makes an uncounted node counted.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The loop follows IC3 (Bradley, "SAT-based model checking without unrolling", VMC
 at a few instance sizes in place of frames.
 """
 
-from __future__ import annotations
-
 import copy
 import itertools
 from collections.abc import Callable, Iterable, Mapping, Sequence

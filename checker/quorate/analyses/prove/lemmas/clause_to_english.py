@@ -6,8 +6,6 @@ The same operator means different things for different types, so every phrase is
 with any other form or type gets no sentence. Names are not interpreted: `served[i]` may mean "has" or "was served".
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Mapping, Sequence

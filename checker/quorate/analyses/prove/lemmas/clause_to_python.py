@@ -1,7 +1,5 @@
 """Render a clause as the Python source of an `@invariant`, with an English docstring if it has one."""
 
-from __future__ import annotations
-
 import re
 from textwrap import wrap
 

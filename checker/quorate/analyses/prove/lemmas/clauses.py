@@ -4,8 +4,6 @@ This is a hitting set problem: the clause needs, for each reachable state, an at
 CTI. The search branches on the state with the fewest differences instead of enumerating clauses.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 
 import numpy as np

@@ -3,8 +3,6 @@
 After Schultz et al., "Scalable, interpretable distributed protocol verification by inductive proof slicing" (2024).
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.compiler import ir

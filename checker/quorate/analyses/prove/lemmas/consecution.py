@@ -1,7 +1,5 @@
 """Consecution (relative inductiveness) queries to z3, over a bit-level encoding of one finite model instance."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Apply a model's helpers to its state variables. A helper's parameter types are inferred from its call sites."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import itertools

@@ -1,8 +1,6 @@
 """The driver of lemma inference for parameterized proofs: search at the model's size, then at larger sizes, then with a
 richer vocabulary."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress

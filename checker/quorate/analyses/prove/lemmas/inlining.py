@@ -1,7 +1,5 @@
 """Inline calls to a model's helper methods in the ASTs of guards and properties."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import types

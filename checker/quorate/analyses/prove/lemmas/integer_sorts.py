@@ -1,8 +1,6 @@
 """Integer sorts: types that keep their declaration, so that a term number is not compared with a log index merely
 because both ranges end at 2."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

@@ -4,8 +4,6 @@ The results are only guesses for lemmas, which are compiled and proved like any 
 for its latest assignment, and writes to the state are ignored.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator, Sequence

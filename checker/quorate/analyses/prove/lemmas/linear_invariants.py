@@ -4,8 +4,6 @@ There are too many such equations to enumerate, so they are computed as linear d
 of reachable states (Nguyen et al., "Using dynamic analysis to discover polynomial and array invariants", ICSE 2012).
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The outcome of a failed lemma search: the counterexample that remains, and a start on the lemma that excludes it."""
 
-from __future__ import annotations
-
 import itertools
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ z3 fills the irrelevant cells of a CTI with arbitrary values. Here every cell is
 reachable state, and only the pins in unsat cores are released. What still differs is what breaks the claim.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Atoms about the numbers and records inside options and messages, such as `m.latest[i].term < m.term[i]`."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Guesses for the lemmas that rule out a use of None: the value is present whenever an action gets to use it."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Select the lemmas that a parameterized proof depends on, using z3's unsat cores."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress

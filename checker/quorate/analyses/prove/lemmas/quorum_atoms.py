@@ -1,7 +1,5 @@
 """Atoms that quantify over nodes: a condition holds for some node, or for a quorum."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Atom templates for the quorum tests in a model's IR, wherever locals, helpers, branches or loops put them."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,8 +1,6 @@
 """Sample the reachable states of a model at its own size and at larger sizes. Small instances alone have accidental
 invariants: with two clients, every request comes from one of any two distinct clients."""
 
-from __future__ import annotations
-
 import ctypes
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -4,8 +4,6 @@ These express facts that types alone do not suggest, such as that a quorum has v
 some node.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator, Mapping, Sequence

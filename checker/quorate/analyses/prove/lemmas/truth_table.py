@@ -1,7 +1,5 @@
 """Truth tables: the value of every atom in sampled reachable states, under every assignment to its variables."""
 
-from __future__ import annotations
-
 import ctypes
 import math
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """LLVM code generation for truth tables: evaluate an atom in many states under every variable assignment."""
 
-from __future__ import annotations
-
 import ctypes
 from collections.abc import Callable
 from pathlib import Path

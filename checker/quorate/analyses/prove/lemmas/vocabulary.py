@@ -3,8 +3,6 @@
 Atoms come from the types of the state (`type_atoms`) and from the model's source (`source_atoms`).
 """
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 import re

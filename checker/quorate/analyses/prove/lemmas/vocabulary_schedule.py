@@ -1,7 +1,5 @@
 """The order in which lemma search tries vocabularies: basic atoms, then rich atoms, then more node variables."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from quorate.analyses.prove.lemmas.bound_variables import BoundVariables

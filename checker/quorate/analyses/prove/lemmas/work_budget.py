@@ -1,7 +1,5 @@
 """A deterministic work budget for lemma search, independent of machine speed and load."""
 
-from __future__ import annotations
-
 import math
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The liveness properties that the proof rule covers, split into a goal and a premise."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """The verdict on one liveness claim: a proof in the widest possible scope, a counterexample, or why it has neither."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Sequence
 from contextlib import suppress

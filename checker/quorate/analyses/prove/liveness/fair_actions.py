@@ -4,8 +4,6 @@ Fairness forces a step only if it is really enabled. An encoding that allows mor
 invariants, but here it would prove progress that never happens. Leaving out a fair action is sound.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Callable, Collection, Iterator, Sequence

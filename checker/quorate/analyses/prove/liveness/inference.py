@@ -4,8 +4,6 @@ One obligation then remains: in every reachable state, the goal holds or a fair 
 violates it, and is blocked with a lemma just as a counterexample to induction is.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Explicit searches of small instances. They find the lasso behind a failed proof, and cross-check a successful one."""
 
-from __future__ import annotations
-
 import itertools
 import time
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Measures: the parts of a state that may move in one direction only. They are derived from the variables' types."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any, Literal

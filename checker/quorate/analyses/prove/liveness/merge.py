@@ -1,7 +1,5 @@
 """The result of `prove` for invariants and liveness properties together."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """The part of `prove` that selects liveness properties, and merges their results with those of the invariants."""
 
-from __future__ import annotations
-
 import dataclasses
 import math
 import time

@@ -1,7 +1,5 @@
 """The result of an attempt to prove one liveness claim."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.data.liveness_proof import LivenessExplanation, LivenessOutcome

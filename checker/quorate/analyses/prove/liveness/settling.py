@@ -35,8 +35,6 @@ z3 decides each premise for all parameter values. These side conditions cover wh
 * A `leads_to` is true if its premise never holds, so it is vacuous unless a search reaches the premise.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The formulas of one liveness claim for all values of the free parameters, and the solver that decides them."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """States of one instance in which a goal is false and no fair step changes anything. A run may end in such a state."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import z3

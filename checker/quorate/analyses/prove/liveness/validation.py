@@ -4,8 +4,6 @@ The solver compares guards for one arbitrary choice of arguments. These samples 
 and instances that are too large for the solver.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Background axioms of a parameterized proof: formulas that hold in every well-typed state, at every size."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable, Sequence
 from operator import itemgetter

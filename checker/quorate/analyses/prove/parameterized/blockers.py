@@ -4,8 +4,6 @@ The encoder stops at the first one. This executor records it, lets an unknown va
 Its formulas are discarded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace

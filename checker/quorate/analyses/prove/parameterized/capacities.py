@@ -3,8 +3,6 @@
 The encoding treats most collections as unbounded, so capacities are a separate proof obligation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

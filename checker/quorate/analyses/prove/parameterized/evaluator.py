@@ -1,7 +1,5 @@
 """The evaluator of properties: expressions, comprehensions, and the statements of the helpers that they call."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Mapping, Sequence
 
 import z3

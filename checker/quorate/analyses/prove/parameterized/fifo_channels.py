@@ -1,7 +1,5 @@
 """First-order encoding of FIFO networks: one message queue per link from a sender to a receiver."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

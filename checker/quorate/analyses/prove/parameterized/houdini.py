@@ -1,7 +1,5 @@
 """The Houdini loop with symbolic parameters: the order of its queries, and which of them are retried or skipped."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial

@@ -1,8 +1,6 @@
 """Hypothesis selection from the unsat core of a proof at the model's concrete parameter values. Irrelevant hypotheses
 can make z3 diverge on a parameterized query that it solves immediately without them."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable, Sequence
 from contextlib import suppress

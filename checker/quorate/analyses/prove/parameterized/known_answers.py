@@ -4,8 +4,6 @@ A stored fact is "this action preserves this goal, given these hypotheses". It a
 hypotheses. Whether they hold is not stored: the Houdini loop decides that again in every proof.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace

@@ -4,8 +4,6 @@ A proof for any `late` treats such a network as unbounded, so z3 cannot see an o
 a lower bound on the free places through each step. It shows by induction that the total never exceeds the capacity.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 from collections.abc import Collection, Sequence

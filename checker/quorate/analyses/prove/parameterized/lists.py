@@ -1,7 +1,5 @@
 """Operations on lists that are encoded by their elements: concatenation, choice, pairs and the best tuple."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from dataclasses import dataclass

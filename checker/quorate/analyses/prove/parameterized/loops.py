@@ -4,8 +4,6 @@ This is exact if the iterations access disjoint locations, as in `self.known[k] 
 to a set. They may read that set's messages of other types, as a leader does that answers each promise.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Recognition of comparisons between counts that test for a majority of a set of nodes."""
 
-from __future__ import annotations
-
 import functools
 from typing import Any
 

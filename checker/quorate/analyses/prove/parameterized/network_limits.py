@@ -4,8 +4,6 @@ Ignoring a guard adds transitions, so it is sound. It spares z3 a sum over all m
 with every combination of field values.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from quorate.analyses.prove.assumptions import offset_parameter, parameter_names

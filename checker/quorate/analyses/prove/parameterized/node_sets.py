@@ -4,8 +4,6 @@
 the terms that it reads, so a set that a step leaves unchanged is the same term before and after the step.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 from typing import Any

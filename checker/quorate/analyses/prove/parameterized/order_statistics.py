@@ -4,8 +4,6 @@ The result is a Skolem term that is defined by counts: at least k + 1 numbers ar
 better. Counts of nodes become quorums, so that the intersection axioms apply.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable
 from dataclasses import dataclass

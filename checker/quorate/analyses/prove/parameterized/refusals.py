@@ -1,7 +1,5 @@
 """The constructs that a parameterized proof cannot encode, each with a rewrite that it can."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from textwrap import indent
 

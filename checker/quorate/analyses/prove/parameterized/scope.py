@@ -1,7 +1,5 @@
 """The parameter values that a parameterized proof covers, derived from the conditions that its solver was given."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 
 from quorate.analyses.prove.assumptions import parameter_names

@@ -1,7 +1,5 @@
 """Operations on symbolic sequences of unbounded length. Each result is defined pointwise from its operands."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.analyses.prove.parameterized.values import SymbolicSeq, Value, equal_terms, ite, to_term

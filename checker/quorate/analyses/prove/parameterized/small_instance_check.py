@@ -1,7 +1,5 @@
 """Explicit-state search of the smallest instances and the given one, as a cross-check of a parameterized proof."""
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Callable, Collection, Iterator, Sequence

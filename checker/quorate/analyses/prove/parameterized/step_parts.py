@@ -10,8 +10,6 @@ each part preserves the invariants, the step does. This is sound under these con
 * No checkpoint is in a loop, so each is passed at most once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial

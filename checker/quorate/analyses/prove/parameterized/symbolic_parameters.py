@@ -4,8 +4,6 @@ Each constant becomes a term built from its source expression. Sizes and bounds 
 values.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

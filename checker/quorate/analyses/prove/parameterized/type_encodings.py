@@ -5,8 +5,6 @@ A scalar is a z3 term or a constant, a record a tuple of its fields, an option a
 membership or multiplicity.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

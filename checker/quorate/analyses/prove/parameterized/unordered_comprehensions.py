@@ -1,7 +1,5 @@
 """List comprehensions whose elements are encoded, but not their positions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, NoReturn

@@ -4,8 +4,6 @@ Unrolling is exact, because it relies only on the bounds of types, which hold at
 Quantifiers come first because their formulas are smaller.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 

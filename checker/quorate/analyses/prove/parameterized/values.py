@@ -1,7 +1,5 @@
 """Symbolic values of the parameterized encoding, and helpers for quantifiers and substitution."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence

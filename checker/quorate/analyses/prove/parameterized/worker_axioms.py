@@ -5,8 +5,6 @@ Encoding every obligation a second time is slow, and few of them add an axiom. A
 and those that its earlier queries added, so it suffices to encode these queries, whether or not they were proved.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from quorate.analyses.prove.induction import SolverPool

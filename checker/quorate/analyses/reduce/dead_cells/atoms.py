@@ -1,7 +1,5 @@
 """The atomic predicates from which the condition of a rule is built. They are taken from the model's own tests."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """A limit on the work of the analysis, in z3's resource units, so that results do not depend on the machine's speed."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The places that may have dead cells, and the values to which their cells are reset."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """One-line descriptions of dead-cell rules."""
 
-from __future__ import annotations
-
 from quorate.analyses.reduce.dead_cells.places import Place, message_types, places_read
 from quorate.analyses.reduce.dead_cells.rules import KEY, Rule
 from quorate.compiler import ir

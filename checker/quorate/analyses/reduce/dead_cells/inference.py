@@ -4,8 +4,6 @@ Every valuation of the atoms starts out as dead. Each counterexample to the proo
 live, until none is left. The valuations that remain dead are then covered by a few conjunctions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Read and write sets that distinguish the message types of a network that is stored as a bitset."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from quorate.compiler import ir

@@ -1,7 +1,5 @@
 """Dead-cell rules, and the sweeps that apply them at the end of actions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

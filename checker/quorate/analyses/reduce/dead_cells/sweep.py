@@ -1,7 +1,5 @@
 """The entry point of dead-cell reduction: infer rules, prove them, and append their sweeps to the actions."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

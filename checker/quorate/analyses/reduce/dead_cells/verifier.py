@@ -12,8 +12,6 @@ By induction on the length of a shortest path, s and t are equally far from each
 bound. Resetting a dead cell therefore preserves verdicts and counterexample lengths, but not deadlock or liveness.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The form of claims in a baseline: one table for all the claims of a check that share their evidence and scope."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

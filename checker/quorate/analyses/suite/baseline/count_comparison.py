@@ -1,7 +1,5 @@
 """The comparison of a search's verdict and counts with those that its baseline records."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import zip_longest

@@ -1,7 +1,5 @@
 """Reading and writing of baselines (`quorate.lock`), the recorded results of a suite's checks."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Parsing of the conflict markers that git leaves in a file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from quorate.data.errors import UsageError

@@ -1,7 +1,5 @@
 """The translation of a check's result into claims."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace

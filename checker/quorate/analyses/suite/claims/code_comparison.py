@@ -1,7 +1,5 @@
 """The comparison of the code behind a check's claims with the code that its baseline records."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

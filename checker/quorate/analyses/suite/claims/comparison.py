@@ -1,7 +1,5 @@
 """The comparison of a check's claims with those that its baseline records."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Mapping
 from contextlib import suppress

@@ -6,8 +6,6 @@ each of its fields changes, and the code that may write it runs. A walk that mis
 A variable that only records, such as a high-water mark, is a detector even then.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 import itertools

@@ -1,7 +1,5 @@
 """What the previous version of a model reveals about the edits behind one check."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

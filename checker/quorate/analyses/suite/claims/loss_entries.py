@@ -1,7 +1,5 @@
 """The entries of a report for the claims that a run has lost. One edit often affects many claims and checks."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

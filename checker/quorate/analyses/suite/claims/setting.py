@@ -3,8 +3,6 @@
 A setting maps keys such as `range Term` to values such as `0..2`. A record from before version 7 has none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from quorate.analyses.suite.new_names import pair_renamings

@@ -4,8 +4,6 @@ The model is loaded again with each earlier release's text of the shipped module
 bound and so on) then has its recorded fingerprint, the user has not edited it, and it counts as unchanged.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection
 from contextlib import suppress

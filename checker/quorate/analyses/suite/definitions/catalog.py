@@ -1,7 +1,5 @@
 """The fingerprints of a model's properties, assertions and bounds."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Sequence
 from types import FunctionType

@@ -4,8 +4,6 @@ A fingerprint finds all other parts of an object by the attribute names in the m
 module is frozen, because baselines store its results.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 import pickle

@@ -4,8 +4,6 @@ The result is only hashed, never run. A call that no rule covers stays a call, a
 helper separately. A missing rule can therefore only report a refactoring as a change.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import functools

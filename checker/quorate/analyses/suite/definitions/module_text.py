@@ -4,8 +4,6 @@ Such code can read any part of any constant, such as the bases of a class, and a
 The methods have fingerprints of their own. Comments, layout and docstrings do not count.
 """
 
-from __future__ import annotations
-
 import ast
 import os
 import sys

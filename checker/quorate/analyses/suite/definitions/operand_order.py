@@ -3,8 +3,6 @@
 Operands move only if they have no effect. The order can still decide whether a step fails, which a check reports.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import functools

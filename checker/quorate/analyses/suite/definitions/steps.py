@@ -4,8 +4,6 @@ A claim that lives in a step depends on the whole action. Nothing is sliced away
 rewrites of `inlining` and `operand_order` keep a fingerprint.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import functools

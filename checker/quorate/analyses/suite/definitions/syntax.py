@@ -1,7 +1,5 @@
 """The canonical form of a function's source, without comments, formatting and the names of variables."""
 
-from __future__ import annotations
-
 import ast
 import enum
 from collections import ChainMap

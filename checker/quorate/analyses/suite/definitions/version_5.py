@@ -3,8 +3,6 @@
 They cover a slice of each function, and miss the edits that the slice omits.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import functools

@@ -1,7 +1,5 @@
 """The fingerprints of baseline versions 6 and 7, which are computed only to compare with such a baseline."""
 
-from __future__ import annotations
-
 import ast
 import functools
 from types import FunctionType

@@ -1,7 +1,5 @@
 """The choice of fingerprints by the version of a baseline's record."""
 
-from __future__ import annotations
-
 from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.language.model import Model
 

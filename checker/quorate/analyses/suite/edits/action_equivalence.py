@@ -1,7 +1,5 @@
 """The comparison of two versions of an action by z3, in all well-typed states of one instance."""
 
-from __future__ import annotations
-
 import enum
 from collections import defaultdict
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """The examination of the actions of one model class whose fingerprints differ from the baseline."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum

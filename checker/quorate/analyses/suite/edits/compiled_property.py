@@ -1,7 +1,5 @@
 """The test whether a property may have another meaning, although its fingerprint is the same."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import zip_longest
 from typing import Any

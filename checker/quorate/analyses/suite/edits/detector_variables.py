@@ -3,8 +3,6 @@
 A baseline lists every variable that its walks have not vouched for, which can include a log or a network.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable
 from enum import Enum

@@ -3,8 +3,6 @@
 Each arm of a conditional expression counts as a statement, as it would in an `if`.
 """
 
-from __future__ import annotations
-
 import ast
 import difflib
 from collections.abc import Iterable, Iterator, Sequence

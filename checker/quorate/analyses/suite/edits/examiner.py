@@ -7,8 +7,6 @@ whose sizes exceed the constants of the edited code.
 A reduced search has no counts, so its actions are compared in every check, and also by walks.
 """
 
-from __future__ import annotations
-
 import pickle
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The functions that differ between two versions of a model, with their diffs."""
 
-from __future__ import annotations
-
 import ast
 import difflib
 from collections import defaultdict

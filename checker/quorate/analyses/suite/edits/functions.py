@@ -1,7 +1,5 @@
 """The functions of one version of a model, each on its own: its source, its callees, and its part in the checks."""
 
-from __future__ import annotations
-
 import ast
 import functools
 import linecache

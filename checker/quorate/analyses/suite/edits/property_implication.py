@@ -1,7 +1,5 @@
 """The test by z3 whether a property implies its old version, at fixed parameter values or for any size."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """The comparison of two versions of some actions in the reachable states, by searching their `step_product`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace

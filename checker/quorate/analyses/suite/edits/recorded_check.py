@@ -1,7 +1,5 @@
 """A check beside its record in the baseline, and the kinds of difference between the two."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The test whether two versions of a model instance compile to the same system, apart from names."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Mapping
 from itertools import islice

@@ -3,8 +3,6 @@
 A default network can have millions of possible messages. If a step only adds to it, its contents do not matter.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """A symbolic state on which the code of two versions of a model can run."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The recognition of an edit that only swaps independent statements, and so weakens no assertion at any size."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Sequence
 from itertools import combinations

@@ -6,8 +6,6 @@ has the states of the new version, and a step fails wherever the versions differ
 step, so a search of the product also compares the states that it only covers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any

@@ -4,8 +4,6 @@ The walks run in machine code, and CPython replays only a sample of the steps of
 version. A difference that is found is real. Finding none shows nothing.
 """
 
-from __future__ import annotations
-
 import random
 from array import array
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """The outcomes of earlier runs: those that can be reused as they are, and the checks that failed last time."""
 
-from __future__ import annotations
-
 import io
 import pickle
 from collections.abc import Sequence

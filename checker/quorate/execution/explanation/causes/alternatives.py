@@ -1,7 +1,5 @@
 """The other values to try in a cell: all those of a small type, and otherwise those that occur in the trace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Any

@@ -1,7 +1,5 @@
 """The cells of a state, and the smallest edits of them: one scalar, one member of a collection or one last element."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, Literal, NamedTuple
 

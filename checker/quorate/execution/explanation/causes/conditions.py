@@ -1,7 +1,5 @@
 """The conditions behind a property's value, as the user wrote them, and their lines in an explanation."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Collection, Iterator, Sequence

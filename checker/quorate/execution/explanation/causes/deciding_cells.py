@@ -8,8 +8,6 @@ Single edits find most cells. If the violation has several independent causes, t
 the search goes on with likely combinations. It is incomplete, and ends at a fixed amount of work.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import combinations, islice, product

@@ -1,7 +1,5 @@
 """The components in which the two sides of an equality differ."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Mapping, Set
 from typing import Any

@@ -1,7 +1,5 @@
 """A deterministic limit on the model code that an explanation runs."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 from types import FrameType

@@ -1,7 +1,5 @@
 """The lines of an explanation that give each deciding value, and the step that last changed it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, NamedTuple
 

@@ -8,8 +8,6 @@ A step between the last write and the use of a cell may have left it stale. Such
 that restores an old value, if the run with the other value would not end in the same violation.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The steps that could have helped an execution that is stuck or loops forever, and the conditions that block them."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator, Mapping, Sequence

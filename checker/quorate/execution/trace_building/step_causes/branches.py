@@ -1,7 +1,5 @@
 """The conditions that decided the path of a replayed step: why it did nothing, set a flag or failed an assertion."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterable, Iterator, Mapping

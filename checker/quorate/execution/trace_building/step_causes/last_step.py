@@ -1,7 +1,5 @@
 """The explanation of a violation that its last step detects itself, by setting a flag or failing an assertion."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from quorate.data.trace import DETAIL_PREFIX, VIOLATED_HEADING, Fault, StatePath, Trace

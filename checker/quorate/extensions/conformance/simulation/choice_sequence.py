@@ -4,8 +4,6 @@ A run is a deterministic function of both. Zero always means "no perturbation", 
 simpler run and one shrinker works for every failure.
 """
 
-from __future__ import annotations
-
 import random
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The virtual clock of a run. `virtual_time` connects the standard library to it."""
 
-from __future__ import annotations
-
 import random
 import uuid
 from collections.abc import Callable

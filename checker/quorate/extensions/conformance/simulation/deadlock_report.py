@@ -1,7 +1,5 @@
 """Deadlock diagnostics: the source location of each blocked thread or task, and the holder of its lock."""
 
-from __future__ import annotations
-
 import functools
 import sys
 import sysconfig

@@ -1,7 +1,5 @@
 """The event loop layer that injects delays and machine crashes."""
 
-from __future__ import annotations
-
 import asyncio
 import heapq
 from asyncio import futures

@@ -1,7 +1,5 @@
 """Installation and removal of all process-wide patches of a simulation test."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 import sys

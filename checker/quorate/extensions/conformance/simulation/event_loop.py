@@ -4,8 +4,6 @@ Ready callbacks run in asyncio's FIFO order, which correct programs may rely on.
 run is also possible on a real event loop.
 """
 
-from __future__ import annotations
-
 import asyncio
 import heapq
 import itertools

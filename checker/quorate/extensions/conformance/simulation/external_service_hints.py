@@ -1,7 +1,5 @@
 """Hints that name an in-process substitute for the client of an external database or queue."""
 
-from __future__ import annotations
-
 from types import FrameType
 
 SQL = "SQLite, or a test double that calls quorate.pause"

@@ -1,7 +1,5 @@
 """The report for a failing schedule: the steps taken, the perturbations, and the command that replays it."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """Async pytest fixtures and their dependents, set up once per run because they are bound to its event loop."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, contextmanager

@@ -1,7 +1,5 @@
 """Diagnosis of flaky schedules: global state that leaks between runs, and sets ordered by memory address."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Mapping
 from contextlib import suppress

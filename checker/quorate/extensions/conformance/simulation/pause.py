@@ -1,7 +1,5 @@
 """Explicit delay points for test doubles, which otherwise return faster than the services that they replace."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine, Generator
 from typing import Any

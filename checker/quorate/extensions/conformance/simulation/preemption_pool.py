@@ -10,8 +10,6 @@ random run has only that preemption with probability at least p / 4, and only a 
 Most races need one preemption, so half of the runs sweep instead, until every site has had a run of its own.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Collection
 from typing import NamedTuple

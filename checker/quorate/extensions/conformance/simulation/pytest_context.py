@@ -1,7 +1,5 @@
 """Access to the running pytest test: its node ID, its options and its entries in the report."""
 
-from __future__ import annotations
-
 import os
 import re
 import threading

@@ -4,8 +4,6 @@ The garbage collector finds them in modules, default arguments, closures, dicts,
 methods and partials.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 import types

@@ -1,7 +1,5 @@
 """Execution of a single simulated run, including the cleanup of its tasks and threads."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Statistics of a simulation test for `quorate receipt`: run counts, reordered steps, and the files that ran."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import itertools

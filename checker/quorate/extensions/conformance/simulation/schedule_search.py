@@ -1,7 +1,5 @@
 """Random search for a failing schedule, followed by shrinking and a check that the failure is reproducible."""
 
-from __future__ import annotations
-
 import gc
 import inspect
 import io

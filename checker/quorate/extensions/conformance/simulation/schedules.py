@@ -1,7 +1,5 @@
 """The `schedules` decorator, which runs a test under many schedules and checks its steps against a model."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 import warnings
@@ -23,6 +21,7 @@ from quorate.extensions.conformance.simulation.threads.existing_locks import pat
 from quorate.extensions.conformance.simulation.threads.scheduler import TIME_LIMIT
 from quorate.extensions.conformance.simulation.unsupported_apis import install_audit_hook
 from quorate.extensions.conformance.simulation.watchdog import Watchdog
+from quorate.host.signatures import signature_of
 
 REQUEST = "request"
 """The name of the pytest fixture that describes the running test."""
@@ -119,7 +118,7 @@ def schedules(
                 context.report(search.dfa.unused_actions, statistics)
 
         # Make pytest pass the `request` fixture in addition to the scenario's own.
-        signature = inspect.signature(scenario)
+        signature = signature_of(scenario)
         params = signature.parameters
         extra = [] if REQUEST in params else [inspect.Parameter(REQUEST, inspect.Parameter.KEYWORD_ONLY)]
         setattr(test, SCHEDULES_TEST_ATTR, True)

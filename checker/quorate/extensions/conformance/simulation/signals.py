@@ -1,7 +1,5 @@
 """Simulated signals. Only the test sends them: `signal.raise_signal(SIGTERM)` models a deployment, for example."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import os

@@ -1,7 +1,5 @@
 """Simulated machines: groups of tasks, threads and sockets that crash and restart together."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import weakref

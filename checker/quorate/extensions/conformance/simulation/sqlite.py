@@ -1,7 +1,5 @@
 """SQLite under simulation: calls get injected delays, and lock waits use virtual time."""
 
-from __future__ import annotations
-
 import functools
 import sqlite3
 from collections.abc import Callable

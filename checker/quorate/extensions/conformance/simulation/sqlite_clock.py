@@ -1,7 +1,5 @@
 """Virtual time for SQLite's date and time functions, which would otherwise read the system clock from C."""
 
-from __future__ import annotations
-
 import functools
 import sqlite3
 import time

@@ -4,8 +4,6 @@ SQLAlchemy engines are usually created at import time and pool their connections
 In-memory SQLite databases are restored from a backup.
 """
 
-from __future__ import annotations
-
 import gc
 import sqlite3
 import sys

@@ -3,8 +3,6 @@
 The start of every call counts, because a C function may release the GIL before it has any effect.
 """
 
-from __future__ import annotations
-
 import dis
 import functools
 import re

@@ -3,8 +3,6 @@
 asyncio only logs these errors and continues. A simulation test fails on them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import sys

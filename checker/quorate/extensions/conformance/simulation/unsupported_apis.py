@@ -1,7 +1,5 @@
 """Rejection of APIs that would escape the simulation, such as subprocesses, Unix sockets and uvloop."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import socket

@@ -4,8 +4,6 @@ time-machine redirects the functions that read the wall clock, wherever a refere
 other clocks, `sleep` and `urandom`, which go through `patch_references`.
 """
 
-from __future__ import annotations
-
 import datetime
 import os
 import pkgutil

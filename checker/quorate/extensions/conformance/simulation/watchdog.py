@@ -3,8 +3,6 @@
 Both use signals, which cost nothing until they arrive. They need a POSIX system and the main thread.
 """
 
-from __future__ import annotations
-
 import signal
 import threading
 from collections.abc import Callable, Iterator

@@ -9,8 +9,6 @@ Indexes determine which rows a statement scans; see `innodb_indexes.py`. Locks a
 in `statements/innodb.py`.
 """
 
-from __future__ import annotations
-
 from quorate.extensions.database.dialects.isolation import Isolation
 
 LEVELS = {

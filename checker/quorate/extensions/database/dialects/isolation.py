@@ -1,7 +1,5 @@
 """The flags that distinguish the isolation levels of the supported database systems."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

@@ -5,8 +5,6 @@ where a transaction deletes a row and inserts another with the same id. In Postg
 that also writes that id then sees both rows, and a client about to reference the old row gets an error.
 """
 
-from __future__ import annotations
-
 from quorate.extensions.database.dialects.isolation import Isolation
 
 LEVELS = {

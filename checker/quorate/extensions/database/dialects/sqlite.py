@@ -6,8 +6,6 @@ statement. A write waits for the lock, unless its transaction has already read: 
 held or another client has committed since. (SQLite documentation on isolation, transactions and WAL.)
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.extensions.database.dialects.isolation import Isolation

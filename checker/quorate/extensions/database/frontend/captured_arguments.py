@@ -1,7 +1,5 @@
 """Capture of a statement's arguments, which the client evaluates once even if the statement waits for a lock."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import inspect

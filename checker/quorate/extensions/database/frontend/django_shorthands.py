@@ -1,7 +1,5 @@
 """Django's shorthands, such as `post_id` and `get_or_create`, which are rewritten or refused before parsing."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Inlining of the helper methods that run SQL statements, so that a transaction can be split at those statements."""
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import copy
@@ -16,6 +14,7 @@ from quorate.extensions.database.declarations import Database
 from quorate.extensions.database.frontend.method_scope import UNKNOWN, MethodScope
 from quorate.extensions.database.frontend.query_parser import QueryParser
 from quorate.extensions.database.queries import KEYWORDS
+from quorate.host.signatures import signature_of
 from quorate.language.actions import ActionDeclaration
 from quorate.language.code_analysis.call_graph import CallGraph
 from quorate.language.params import Expression
@@ -210,7 +209,7 @@ class QueryHelperInliner:
 
     def _bind_arguments(self, helper: FunctionType, call: ast.Call) -> dict[str, ast.expr]:
         """Return the expression for each parameter but the first, in evaluation order."""
-        signature = inspect.signature(helper)
+        signature = signature_of(helper)
         usage = f"pass the arguments of {helper.__name__}{signature} one by one"
         keywords = {keyword.arg: keyword.value for keyword in call.keywords if keyword.arg is not None}
         if len(keywords) < len(call.keywords) or any(isinstance(value, ast.Starred) for value in call.args):

@@ -1,7 +1,5 @@
 """Promotion of a transaction's locals to per-client state variables when they are live across steps."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from types import FunctionType

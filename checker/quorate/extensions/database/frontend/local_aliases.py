@@ -4,8 +4,6 @@ A local that outlives a step becomes a state variable, and an assignment to or f
 names would see the change.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 

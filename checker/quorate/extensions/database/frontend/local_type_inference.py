@@ -1,7 +1,5 @@
 """Type inference for the locals of a transaction, which need a finite type to become state variables."""
 
-from __future__ import annotations
-
 import ast
 import enum
 from collections.abc import Mapping

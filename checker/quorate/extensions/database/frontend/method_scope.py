@@ -1,7 +1,5 @@
 """Name resolution in a model's method: its locals, and the module and class constants that it can read."""
 
-from __future__ import annotations
-
 import ast
 import enum
 import inspect

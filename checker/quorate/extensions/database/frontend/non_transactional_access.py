@@ -1,7 +1,5 @@
 """Rejection of table access in ordinary actions, which have no client to wait for a lock or receive an error."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Container, Iterator
 from types import FunctionType

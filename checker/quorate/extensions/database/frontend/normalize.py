@@ -1,7 +1,5 @@
 """Normalization of a transaction body so that every query is a statement of its own: `x = query` or `query`."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Parser for the arguments of a query: columns, lookups such as `stock__gt=0`, values and `F()` expressions."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import enum

@@ -1,7 +1,5 @@
 """Hoisting of the queries in an expression into assignments that precede it."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Callable
 from typing import Any, cast

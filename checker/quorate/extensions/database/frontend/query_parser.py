@@ -1,7 +1,5 @@
 """Parser for Django-style queries: `self.jobs.filter(status="new").select_for_update().first()`."""
 
-from __future__ import annotations
-
 import ast
 from dataclasses import dataclass, field, replace
 from typing import Literal

@@ -1,7 +1,5 @@
 """The locals that receive the results of queries: their kinds, their truth values and their lifetimes."""
 
-from __future__ import annotations
-
 import ast
 
 from quorate.extensions.database.frontend.query_parser import QueryParser

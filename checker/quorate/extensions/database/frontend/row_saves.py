@@ -1,8 +1,6 @@
 # ruff: noqa: N803
 """Django's `save()` of a row that no longer exists: it inserts the row again, or fails if it has `update_fields=`."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Container, Iterator, Sequence
 from typing import Any

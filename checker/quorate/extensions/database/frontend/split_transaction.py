@@ -1,7 +1,5 @@
 """Splitting of a transaction method into steps: one per SQL statement, COMMIT, and visible Python code between them."""
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 from collections.abc import Iterator

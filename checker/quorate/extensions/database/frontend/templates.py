@@ -1,8 +1,6 @@
 # ruff: noqa: N803, N806
 """Templates for the control flow of a transaction. ROWS maps each id to a fetched row or None."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.extensions.database.declarations import DoesNotExist, IntegrityError, MultipleObjectsReturned

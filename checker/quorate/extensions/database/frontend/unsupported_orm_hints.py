@@ -1,7 +1,5 @@
 """Hints for the Django `QuerySet` methods that models do not support."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from quorate.data.errors import did_you_mean, join_names

@@ -1,7 +1,5 @@
 """Code generation shared by all SQL statements: lock waits, result rows and trace titles."""
 
-from __future__ import annotations
-
 import ast
 import functools
 from collections.abc import Mapping

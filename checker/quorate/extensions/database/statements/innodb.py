@@ -1,7 +1,5 @@
 """Code generation for SQL statements under InnoDB, where writes read the latest rows and lock the rows they scan."""
 
-from __future__ import annotations
-
 import ast
 import copy
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """The indexes that an InnoDB statement uses, and the upkeep of the state in `innodb_uncertainty.py`."""
 
-from __future__ import annotations
-
 import ast
 import functools
 

@@ -4,8 +4,6 @@
 EXTENT is `gap` to lock a whole gap, or `value` to lock only the part that the statement searches for.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.extensions.database.step_globals import require_, title_, within_

@@ -5,8 +5,6 @@ one index or with any. A possible wait blocks on an uncertain client (see `innod
 that client may hold a further lock. Deadlocks then follow from the ordinary cycles of waits.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Code generation for INSERT, including ON CONFLICT DO NOTHING and DO UPDATE."""
 
-from __future__ import annotations
-
 import ast
 
 from quorate.extensions.database.statements import templates

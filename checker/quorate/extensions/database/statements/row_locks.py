@@ -5,8 +5,6 @@ waits; the same step later resumes and rechecks the row, as `UPDATE … WHERE` d
 ORDER BY, it may visit its rows in any other order, because the order depends on the query plan and on earlier updates.
 """
 
-from __future__ import annotations
-
 import ast
 
 from quorate.extensions.database import foreign_keys, shared_locks

@@ -4,8 +4,6 @@
 `BaseStatementWriter.fill` supplies the placeholders that all of them share.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from quorate.extensions.database.step_globals import require_, title_, within_

@@ -1,7 +1,5 @@
 """Code generation for unique checks. `unique_keys.py` explains the state of PostgreSQL's indexes."""
 
-from __future__ import annotations
-
 import ast
 import functools
 from collections.abc import Callable, Iterable, Sequence

@@ -1,7 +1,5 @@
 """Assembly of the step for one SQL statement: its guard, its scan of the table, its result and its trace title."""
 
-from __future__ import annotations
-
 import ast
 import copy
 

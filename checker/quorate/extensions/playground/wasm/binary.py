@@ -1,7 +1,5 @@
 """The WebAssembly binary format: LEB128 integers, vectors, sections and opcodes (Core Specification 2.0, ch. 5)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import IntEnum
 

@@ -1,7 +1,5 @@
 """Translation of one parsed LLVM function to WebAssembly bytecode."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping
 from functools import partial

@@ -3,8 +3,6 @@
 Each takes the indices of the locals that hold its arguments, followed by the numeric suffix of its name, if any.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from quorate.extensions.playground.wasm.binary import (

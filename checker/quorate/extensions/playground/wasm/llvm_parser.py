@@ -3,8 +3,6 @@
 Any construct outside that subset raises InternalError.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

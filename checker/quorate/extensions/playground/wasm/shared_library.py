@@ -1,7 +1,5 @@
 """The Pyodide back end: assembles LLVM IR into a WebAssembly shared library and loads it with `ctypes`."""
 
-from __future__ import annotations
-
 import ctypes
 import tempfile
 from collections.abc import Callable, Iterable

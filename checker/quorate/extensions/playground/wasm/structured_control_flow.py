@@ -4,8 +4,6 @@ The kernel's control flow is reducible (each loop has one entry), so the dominat
 "Beyond Relooper: recursive translation of unstructured control flow to structured control flow", 2022).
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 from quorate.data.errors import InternalError

@@ -6,8 +6,6 @@ without any message, and whose steps all leave it. Such a group is enabled in ev
 so it must be taken. A pruned step is no exit, and neither is a send, which stays in its node.
 """
 
-from __future__ import annotations
-
 from quorate.codegen.native.tables import has_bit
 from quorate.search.cover.convergence.local_graph import LocalGraph, LocalNode, is_send
 from quorate.search.cover.engine.parts import NO_MESSAGE, CoverState

@@ -9,8 +9,6 @@ can rest exactly if `NO_MESSAGE` is not fatal. Weak and strong fairness do not d
 a handler of a fatal message refuses it only while another fatal message is present.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, clear_words

@@ -1,7 +1,5 @@
 """The graph of local states. It is built by merging networks, so it may have nodes and edges that no run reaches."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, clear_words, copy_into, copy_of, new_words

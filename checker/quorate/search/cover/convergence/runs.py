@@ -18,8 +18,6 @@ enables a fair edge there, directly or by a chain of fair sends. More messages c
   only states with the same tracked messages, and the run must end with none. A merging search tracks no message.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, clear_words, copy_into, new_words

@@ -1,7 +1,5 @@
 """The driver of the searches on the local graph. Its generators pause between slices of work."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Generator, Iterator, Sequence
 
 from quorate.codegen.native.primitives import Words

@@ -1,7 +1,5 @@
 """The stored states. For each canonical key, those that no other covers form an antichain."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import (

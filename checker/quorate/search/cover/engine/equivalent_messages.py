@@ -26,8 +26,6 @@ each step of a state that it covers, and no step tells equivalent messages apart
 all reachable ones. They keep their real messages, so an earlier pass may miss states but invents none.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, clear_words, reinterpret, set_bits, words_from, words_of

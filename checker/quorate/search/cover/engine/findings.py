@@ -1,7 +1,5 @@
 """The checks of properties, constraints and capacities. A property or a constraint reads only the key."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words

@@ -5,8 +5,6 @@ descendants. The search therefore finishes one key before it starts on those tha
 a state without its messages and private collections, and its *antichain* has the stored states with that key.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.search.cover.engine.antichains import Antichain, StoredState

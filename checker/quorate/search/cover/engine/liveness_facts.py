@@ -1,7 +1,5 @@
 """Sets of facts about which messages are live. Equal sets are one object, since most views have the same few."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Small, Words, new_words, set_bits, words_of

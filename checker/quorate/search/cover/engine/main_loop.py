@@ -1,7 +1,5 @@
 """The covering search. `tests/support/covering_spec.py` is the same loop in plain Python."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, clear_words, copy_into, copy_of

@@ -3,8 +3,6 @@
 Messages are numbered from 1, so 0 (`NO_MESSAGE`) ends a linked list. A *swap* exchanges two symmetric nodes.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Small, Words, clear_words, words_of

@@ -1,7 +1,5 @@
 """The interface between the engine and a model's machine code, which `steps_codegen.py` emits."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ A step depends only on its actor's view, one tally value and one message, so the
 triple. A *quiet* step changes only tallies. The other steps with the same effect form a *move*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

@@ -9,8 +9,6 @@ That leaves three ways to miss an outcome, and each is probed:
 * a frozen actor that takes other branches because its cells were reset.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, clear_words, words_from

@@ -1,7 +1,5 @@
 """The parts of which states are built. Each is stored once, so that equal parts are the same object."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

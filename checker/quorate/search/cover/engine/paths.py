@@ -1,7 +1,5 @@
 """The single steps behind a finding. They are recovered backward, which leaves out the sends that it does not need."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, copy_into, copy_of, new_words

@@ -12,8 +12,6 @@ By induction on a run, its sorted prefix is covered, so the local state and the 
 A frozen actor was last active in one of the probed states, so the same probes show which of its cells matter.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

@@ -10,8 +10,6 @@ its rank to at least that round. Its private *cells* (variables or fields that n
 reset if no such step depends on them, which merges the states that differ only there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Saturation: taking at once every step whose target covers its source."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate.search.cover.engine.moves import ActorMove, MoveFinder

@@ -1,7 +1,5 @@
 """Symmetry reduction that canonicalizes only the key, so that comparable states have the same canonical key."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, clear_words, copy_into, set_bits, words_from, words_of

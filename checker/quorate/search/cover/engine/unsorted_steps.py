@@ -8,8 +8,6 @@ projected onto the fields that step invariants read, which all belong to single 
 Some of these combinations may be unreachable, so a failure is no violation: the search restarts without rounds.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words

@@ -7,8 +7,6 @@ The later views are known only at the end. A probe on which a drop has relied ca
 *stale*: the search repairs each key with that view, by offering its successors to it again.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import reinterpret

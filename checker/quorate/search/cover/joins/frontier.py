@@ -5,8 +5,6 @@ has usually received all its predecessors. A key is expanded in two phases: the 
 repeated before the OUTER ones are taken.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Small

@@ -1,7 +1,5 @@
 """The keys of joins: tuples of local states, up to symmetry. Properties and constraints read only the key."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Small, Words, copy_into

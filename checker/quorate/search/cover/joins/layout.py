@@ -1,7 +1,5 @@
 """The layout of the local states of joins, and the messages of the exact search's bags and queues."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Sequence
 from typing import Any, NamedTuple

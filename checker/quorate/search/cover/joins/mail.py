@@ -1,7 +1,5 @@
 """The messages that joins have met, each with its link, its receivers and its images under symmetry."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

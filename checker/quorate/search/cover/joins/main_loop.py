@@ -1,7 +1,5 @@
 """The search of joins. It ends when the network of each key includes the successors of all its predecessors."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, copy_of, reinterpret

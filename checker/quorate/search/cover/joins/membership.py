@@ -1,7 +1,5 @@
 """The test of whether a complete search stands for a state of the model. Only second opinions use it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words

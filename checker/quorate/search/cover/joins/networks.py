@@ -4,8 +4,6 @@ A joined network has a set of queues for each link, the messages that may be in 
 *apart*: never in flight together. It stands for every network that has only such queues and messages, and no such pair.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from quorate.codegen.native.primitives import (

@@ -4,8 +4,6 @@ The code of such a system only names the messages that a step receives, sends an
 clears. The engine applies these to its joined networks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Container, Iterable, Mapping, Set
 from dataclasses import replace
 from typing import Any, cast

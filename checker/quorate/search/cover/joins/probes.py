@@ -1,7 +1,5 @@
 """The steps of a view that receive one message. The model's code runs once for each such pair."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Small, Words, reinterpret, words_from, words_of

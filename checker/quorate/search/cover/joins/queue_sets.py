@@ -3,8 +3,6 @@
 Equal sets are the same object, so the results of all operations are cached by reference.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Small, Words, free_words, new_words, reinterpret, words_from, words_of

@@ -1,7 +1,5 @@
 """The driver of joins: it builds the engine for a plan, and runs it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The effect of a step on a joined network: the receipt, the sends, and the drop of dead messages."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Words, clear_words, copy_into, reinterpret

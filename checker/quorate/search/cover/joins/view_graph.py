@@ -1,7 +1,5 @@
 """The graph of the views of each actor, and the ranks by which the search orders its keys."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from quorate.codegen.native.primitives import Small, Words, free_words, new_words

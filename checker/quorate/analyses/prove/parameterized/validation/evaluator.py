@@ -4,8 +4,6 @@ A quantifier is evaluated like a database join: the body's atoms restrict each v
 quantifier over messages visits the messages in the network instead of all possible ones.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 from abc import ABC, abstractmethod

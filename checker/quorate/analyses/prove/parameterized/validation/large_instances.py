@@ -1,7 +1,5 @@
 """Instances and states just beyond each constant of a model, where an encoding that depends on a size goes wrong."""
 
-from __future__ import annotations
-
 import copy
 import sys
 from collections.abc import Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ The workers are forked, so that they inherit the very formulas that the proof ha
 forked, the subjects are validated one after another.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Generator, Sequence
 from contextlib import closing

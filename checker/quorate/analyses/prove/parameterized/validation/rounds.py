@@ -3,8 +3,6 @@
 They cover the axioms, the initial states and the instances that are too large for the solver.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """An estimate of the work that Python needs for one sampled state of a large instance, made before it is built."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping
 from typing import Any

@@ -5,8 +5,6 @@ Houdini loop is not involved either. The first proof assumes no constraint, and 
 If it is correct, no instance therefore has a counterexample to induction (CTI), not even an unreachable one.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The small instances in which validation checks a proof for any size."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress

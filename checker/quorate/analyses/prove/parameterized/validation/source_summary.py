@@ -1,7 +1,5 @@
 """What validation needs to know about the Python source of an action or property."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Callable, Iterator
 from contextlib import suppress

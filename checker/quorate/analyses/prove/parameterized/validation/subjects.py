@@ -1,7 +1,5 @@
 """The parts of a model that validation compares one by one, and the error for one that is mistranslated."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property

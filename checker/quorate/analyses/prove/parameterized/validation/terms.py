@@ -1,7 +1,5 @@
 """z3 terms as plain Python trees, which are much faster to traverse than z3's own wrappers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import z3

@@ -4,8 +4,6 @@ A walk changes a few cells at a time, and stays where an action is enabled or an
 branches and ties that independent random states miss. Only CPython can check the code that both encoders share.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Simulated name resolution, port allocation and sockets. Every host name gets its own virtual IP address."""
 
-from __future__ import annotations
-
 import errno
 import functools
 import ipaddress

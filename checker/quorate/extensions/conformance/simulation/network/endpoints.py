@@ -1,7 +1,5 @@
 """The kernel's side of a socket: the state and behavior that TCP and UDP share."""
 
-from __future__ import annotations
-
 import abc
 import errno
 import socket

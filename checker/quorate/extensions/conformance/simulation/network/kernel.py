@@ -1,7 +1,5 @@
 """The network state that all threads and event loops of a run share: addresses, descriptors and waiting callers."""
 
-from __future__ import annotations
-
 import itertools
 import os
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The event loop's server and connection methods, implemented in memory."""
 
-from __future__ import annotations
-
 import errno
 import sys
 from asyncio.base_events import Server

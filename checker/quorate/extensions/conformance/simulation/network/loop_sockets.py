@@ -1,7 +1,5 @@
 """The event loop's methods for descriptors, sockets and datagrams. asyncio's own datagram transport runs on them."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import socket

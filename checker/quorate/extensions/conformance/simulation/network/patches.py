@@ -1,7 +1,5 @@
 """The replacements for the standard library functions that resolve names, pair sockets or wait for descriptors."""
 
-from __future__ import annotations
-
 import _socket
 import functools
 import os

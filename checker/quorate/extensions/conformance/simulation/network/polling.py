@@ -1,7 +1,5 @@
 """Simulated `select`, `poll` and `epoll`. A run's own pipes stay real, because only its threads can write to them."""
 
-from __future__ import annotations
-
 import errno
 import functools
 import operator

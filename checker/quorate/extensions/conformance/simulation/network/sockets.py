@@ -1,7 +1,5 @@
 """The `socket.socket` objects of simulated threads, which add blocking, timeouts and argument checks to the kernel."""
 
-from __future__ import annotations
-
 import _socket
 import errno
 import functools

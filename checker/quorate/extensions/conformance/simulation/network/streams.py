@@ -1,7 +1,5 @@
 """Simulated TCP transports. Data is delayed but delivered in order, unless the test enables message faults."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import functools

@@ -1,7 +1,5 @@
 """Simulated TCP sockets. A connected socket is the protocol of the same transport that asyncio streams use."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket

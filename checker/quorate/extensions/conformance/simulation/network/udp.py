@@ -1,7 +1,5 @@
 """Simulated UDP. Every datagram has its own delay, so datagrams can overtake each other even without faults."""
 
-from __future__ import annotations
-
 import errno
 import socket
 from collections import deque

@@ -1,7 +1,5 @@
 """Virtual time for loops that never block, so that a busy wait lets other threads run and an endless loop ends."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from types import FrameType, MemberDescriptorType
 from typing import Any

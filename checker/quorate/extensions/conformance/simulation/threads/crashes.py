@@ -1,7 +1,5 @@
 """The machine that code runs on, and the halting of a machine's threads when it crashes."""
 
-from __future__ import annotations
-
 from contextvars import ContextVar
 from typing import Any
 

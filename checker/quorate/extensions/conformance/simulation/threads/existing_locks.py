@@ -3,8 +3,6 @@
 The heap is searched only when the first thread starts, because a test without threads does not need this.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 from _queue import SimpleQueue as RealQueue

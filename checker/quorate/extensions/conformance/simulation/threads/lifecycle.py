@@ -1,7 +1,5 @@
 """Starting, joining and shutting down simulated threads, through replacements for the `_thread` primitives."""
 
-from __future__ import annotations
-
 import _queue
 import _thread
 import logging

@@ -4,8 +4,6 @@ Only a few C primitives block a thread. Replacing them also covers everything bu
 semaphores, queues and pools.
 """
 
-from __future__ import annotations
-
 import threading
 import types
 from _queue import Empty

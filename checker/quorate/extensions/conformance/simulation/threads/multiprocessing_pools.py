@@ -1,7 +1,5 @@
 """Support for `multiprocessing.pool.ThreadPool`, which otherwise wakes one of its threads through a real pipe."""
 
-from __future__ import annotations
-
 from multiprocessing.pool import Pool, ThreadPool
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """Resetting of `ThreadPoolExecutor` internals, so that every run starts without worker threads."""
 
-from __future__ import annotations
-
 import queue
 import threading
 from collections.abc import Iterator

@@ -5,8 +5,6 @@ Passing a point has no other effect, so code that runs only in some runs, such a
 the other points.
 """
 
-from __future__ import annotations
-
 import weakref
 from _thread import get_ident
 from types import CodeType, FrameType

@@ -4,8 +4,6 @@ The threads are real, so thread-dependent behavior is preserved. Only time is vi
 function of its choice sequence.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 import math

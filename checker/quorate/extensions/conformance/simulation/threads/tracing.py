@@ -1,7 +1,5 @@
 """A tracer that reports function entries and watched instructions."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator
 from sys import monitoring

@@ -4,8 +4,6 @@ This is the symbolic counterpart of `FiniteStructure`. Counts, quorums, majoriti
 meaning, not that of their axioms.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Collection, Mapping
 from typing import Any

@@ -7,8 +7,6 @@ quantifier without such a bound raises SampleUndecided.
 Variables are de Bruijn indices, and a set of them is a bit mask. An unassigned variable is None in the environment.
 """
 
-from __future__ import annotations
-
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Iterator

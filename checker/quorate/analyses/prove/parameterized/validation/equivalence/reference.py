@@ -1,7 +1,5 @@
 """The fixed-size encoding of one instance, which shares no formula with the parameterized encoding."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Satisfiability of formulas over Booleans and bit-vectors, within a limit that counts work."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import z3

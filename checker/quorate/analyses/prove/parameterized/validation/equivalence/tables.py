@@ -1,7 +1,5 @@
 """The interpretation of the uninterpreted functions that encode a symbolic state."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Any, NamedTuple
