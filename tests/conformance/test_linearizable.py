@@ -352,6 +352,11 @@ def current(model):
     return model.total
 
 
+def refuses(self, total, operation):
+    require(total < 2)
+    return total, total
+
+
 def returns_no_pair(self, total, operation):
     return total
 
@@ -360,6 +365,7 @@ def returns_no_pair(self, total, operation):
     ("members", "message"),
     [
         ({"apply": reads_variable}, "uses the variable total"),
+        ({"apply": refuses}, "calls require"),
         ({"apply": returns_no_pair}, "is not a pair"),
         ({"apply": current}, "takes a state and an operation"),
         ({"invoke_add": current}, "overrides invoke_add"),

@@ -275,6 +275,10 @@ def _compile_apply(model: Any, declared: FunctionType) -> FunctionType:
     if variables := _variables_read(model, function):
         message = f"{name} uses the variable {variables[0]}, but a sequential model depends only on its arguments"
         raise error_at(model, CODE, message, name, "keep the sequential state in the state argument")
+    # A guard would disable the step that feeds the monitor, which must only observe.
+    if guards := sorted(CallGraph(model).names([function]) & {"require", "within"}):
+        message = f"{name} calls {guards[0]}, but a sequential model must accept every operation"
+        raise error_at(model, CODE, message, name, f"call {guards[0]} in the action that invokes the operation")
     for node in ast.walk(tree):
         if isinstance(node, ast.Return):
             if not isinstance(node.value, ast.Tuple) or len(node.value.elts) != 2:

@@ -1,6 +1,5 @@
 """A name or keyword that Quorate lacks leads to the right declaration, and one run reports all of them."""
 
-import inspect
 import re
 
 import pytest
@@ -9,6 +8,7 @@ from lint_file import lint
 import quorate
 from quorate import Bool, Model, Network, Node, always, eventually
 from quorate.data.errors import DeclarationError
+from quorate.host.signatures import signature_of
 from quorate.language.hints import foreign_names, keyword_hints
 from quorate.language.hints.declaration_hints import hint_for_missing_export
 
@@ -50,7 +50,7 @@ def test_an_unknown_keyword_lists_the_keywords_of_the_signature(errors, name):
     assert error.code in ("Q011", "Q015")
     assert error.message == f"{name} takes no zzz="
     callee = getattr(quorate, name)
-    parameters = inspect.signature(callee.__init__ if isinstance(callee, type) else callee).parameters
+    parameters = signature_of(callee.__init__ if isinstance(callee, type) else callee).parameters
     listed = set(re.findall(r"(\w+)=", error.hint))
     assert {key for key, item in parameters.items() if item.kind is item.KEYWORD_ONLY} <= listed <= set(parameters)
 

@@ -168,6 +168,7 @@ CORRECTIONS = (
     Correction("after-step", "2.0.0", "the records of @after_step", _has_new_after_steps, forces_restart=True),
     Correction(INTERRUPTED_STEPS, "2.0.0", "crashes inside a step", _may_interrupt_steps, forces_restart=False),
 )
+CORRECTIONS_IN_2_0 = tuple(correction.name for correction in CORRECTIONS if correction.after < "2.0.0")
 
 
 def correction_names(model: Model) -> tuple[str, ...]:

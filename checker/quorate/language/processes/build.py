@@ -154,7 +154,7 @@ class _ProcessBuilder:
     def _check_name_clashes(self, splitter: GeneratorSplitter) -> Iterator[TransformError]:
         """Yield an error for each label that is already a member of the model, since steps are named after labels."""
         # Instance attributes of `Model` appear in the class only as annotations.
-        reserved = {name for base in self.model.__mro__ for name in get_annotations(base, format=Format.STRING)}
+        reserved = {name for base in self.model.__mro__ for name in get_annotations(base, format=Format.FORWARDREF)}
         for label, point in splitter.points.items():
             if getattr(self.model, label, None) is not None or label in reserved:
                 message = f"a step cannot be called {label}: the model already uses that name"

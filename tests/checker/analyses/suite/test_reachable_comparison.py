@@ -168,6 +168,9 @@ def test_a_repeated_message_is_a_difference(project, strategy):
 
 DORMANT = "        if m.view > self.view[m.dst]:\n            self.role[m.dst] = Role.PRIMARY\n"
 UNUSED_ARM = "self.role[m.dst] = Role.PRIMARY if {} else self.role[m.dst]"
+NESTED_ARM = UNUSED_ARM.format("self.view[m.dst] >= m.view").replace(
+    "Role.PRIMARY", "(Role.PRIMARY if m.view > self.view[m.dst] else self.role[m.dst])"
+)
 
 
 @pytest.mark.parametrize("strategy", ["exact", "cover"])
@@ -224,6 +227,15 @@ def test_an_equal_edit_does_not_excuse_a_new_constraint(project):
     assert [loss.kind for loss in run().lost_claims] == ["assumption"]
 
 
+def test_a_first_constraint_is_not_blamed_on_an_upgrade(project):
+    project("exact")
+    constraint = "    @constraint\n    def few(self):\n        return sum(self.view.values()) < 3\n\n    @invariant"
+    edit_model("    @invariant", constraint)
+    [outcome] = run().outcomes
+    assert outcome.differences
+    assert outcome.upgrade_note is None
+
+
 @pytest.mark.parametrize(
     ("old", "new"),
     [
@@ -234,8 +246,9 @@ def test_an_equal_edit_does_not_excuse_a_new_constraint(project):
         (DORMANT.strip(), ("m.view > self.view[m.dst]", "m.view > self.view[m.dst] + 1")),
         (UNUSED_ARM.format("m.view > self.view[m.dst]"), ("Role.PRIMARY if", "Role.BACKUP if")),
         (UNUSED_ARM.format("self.last > 9"), ("Role.PRIMARY if", "Role.BACKUP if", *REFACTORING)),
+        (NESTED_ARM, (">= m.view else", ">= 1 else", *REFACTORING)),
     ],
-    ids=["on the line of its condition", "under an edited condition", "an arm", "an arm that the compiler omits"],
+    ids=["one line", "an edited condition", "an arm", "an arm that the compiler omits", "an arm inside an arm"],
 )
 def test_a_statement_has_not_run_because_its_condition_has(project, old, new):
     project(model=MODEL.replace("def on_ack(self, m):\n", f"def on_ack(self, m):\n        {old}\n"))

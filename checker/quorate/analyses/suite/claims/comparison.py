@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
+from quorate.analyses.compatibility.corrections import CORRECTIONS_IN_2_0
 from quorate.analyses.suite.baseline.count_comparison import with_differences
 from quorate.analyses.suite.baseline.lock_file import CheckRecord
 from quorate.analyses.suite.checks import SuiteCheck
@@ -70,12 +71,17 @@ def _uncompared_actions(outcome: CheckOutcome, record: CheckRecord, edits: EditF
 
 def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindings = NO_FINDINGS) -> CheckOutcome:
     """Add the differences from a record's counts to an outcome. An action that only has a new name is none."""
-    if record.counts is None or edits.only_adds_monitor:
+    if record.counts is None:
+        return replace(outcome, differences=())
+    if edits.only_adds_monitor and outcome.counts is not None and outcome.counts.allows_verdict(record.counts.verdict):
         return replace(outcome, differences=(), changes=BaselineChanges())
     current = claims_record(outcome, record)
     renamed = CodeComparison("", record, current, edits).renamed_actions
     actions = {renamed.get(name, name): numbers for name, numbers in record.counts.actions.items()}
     counts = replace(record.counts, actions=actions)
+    if record.fingerprint_version >= 8:
+        # A record lists only the corrections that affected its model, but the release that wrote it had all of these.
+        counts = replace(counts, corrections=(*counts.corrections, *CORRECTIONS_IN_2_0))
     # The digest of a reduced search covers only what its properties read.
     if outcome.counts is not None and outcome.counts.is_reduced and _properties(record) != _properties(current):
         counts = replace(counts, digest="")

@@ -83,8 +83,10 @@ def _nested(node: ast.AST, context: Context) -> Iterator[tuple[ast.stmt | ast.ex
             yield from _nested(child, (*context, block))
 
 
-def _arms(statement: ast.stmt, context: Context) -> Iterator[tuple[ast.expr, Context]]:
-    for node in ast.walk(statement):
-        if isinstance(node, ast.IfExp):
-            yield node.body, (*context, ast.dump(node.test), "body")
-            yield node.orelse, (*context, ast.dump(node.test), "orelse")
+def _arms(node: ast.AST, context: Context) -> Iterator[tuple[ast.expr, Context]]:
+    for child in ast.iter_child_nodes(node):
+        inner = context
+        if isinstance(node, ast.IfExp) and isinstance(child, ast.expr) and child is not node.test:
+            inner = (*context, ast.dump(node.test), "body" if child is node.body else "orelse")
+            yield child, inner
+        yield from _arms(child, inner)
