@@ -9,7 +9,7 @@ from quorate.analyses.suite.config_schema import as_list
 from quorate.data.errors import UsageError, did_you_mean
 from quorate.data.lenient_parsing import normalize_if_identifier, normalize_name
 
-NOTE_KEYS = ("titles", "assumptions", "not_checked", "design_choices", "waived")
+NOTE_KEYS = ("titles", "wording", "assumptions", "not_checked", "design_choices", "waived")
 
 
 @dataclass(frozen=True)
@@ -22,14 +22,13 @@ class SuiteNotes:
     not_checked: tuple[str, ...] = ()
     design_choices: tuple[str, ...] = ()
     waived: tuple[str, ...] = ()
+    wording: Mapping[str, str] = field(default_factory=dict)
+    """The plain words for a parameter, for some settings or for an assumption, in the short summary."""
 
 
 def parse_notes(path: Path, data: Mapping[str, Any], highlight: list[str]) -> SuiteNotes:
     """Parse the notes of the suite file `path`, whose content is `data`. Raises UsageError for an invalid value."""
-    titles = data.get("titles", {})
-    if not isinstance(titles, dict) or not all(map(_is_phrase, titles.values())):
-        hint = 'write titles = { agreement = "Paxos agreement" }'
-        raise UsageError(f"{path}: titles must map property names to nonempty strings", hint=hint)
+    titles = _parse_table(path, data, "titles", example='agreement = "Paxos agreement"')
     titles = {normalize_name(name): title for name, title in titles.items()}
     for name in titles:
         if name not in highlight:
@@ -41,6 +40,7 @@ def parse_notes(path: Path, data: Mapping[str, Any], highlight: list[str]) -> Su
         not_checked=_parse_phrases(path, data, "not_checked"),
         design_choices=tuple(map(normalize_if_identifier, _parse_phrases(path, data, "design_choices"))),
         waived=tuple(map(normalize_if_identifier, _parse_phrases(path, data, "waived"))),
+        wording=_parse_table(path, data, "wording", example='max_term = "term"'),
     )
     for rule in notes.design_choices:
         if rule in highlight:
@@ -52,6 +52,13 @@ def parse_notes(path: Path, data: Mapping[str, Any], highlight: list[str]) -> Su
             hint = did_you_mean(rule, notes.design_choices) or "only the rules in `design_choices` can be waived"
             raise UsageError(f'{path}: "{rule}" is waived, but is not a design choice', hint=hint)
     return notes
+
+
+def _parse_table(path: Path, data: Mapping[str, Any], key: str, example: str) -> dict[str, str]:
+    table = data.get(key, {})
+    if not isinstance(table, dict) or not all(map(_is_phrase, table.values())):
+        raise UsageError(f"{path}: {key} must map names to nonempty strings", hint=f"write {key} = {{ {example} }}")
+    return table
 
 
 def _parse_phrases(path: Path, data: Mapping[str, Any], key: str) -> tuple[str, ...]:

@@ -2,11 +2,14 @@
 
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from quorate.analyses.suite.claim import EvidenceKind
 from quorate.data.errors import join_names
 from quorate.data.nouns import name_words
-from quorate_reports.commands.suite.evidence import PropertyEvidence
+from quorate_reports.commands.suite.evidence import REDELIVERY, PropertyEvidence
+from quorate_reports.commands.suite.plain_scopes import describe_plainly
+from quorate_reports.commands.suite.scopes import Configuration, as_grids, describe_largest
 from quorate_reports.text.values import printable
 
 
@@ -37,16 +40,27 @@ def _needs_no_row(item: PropertyEvidence) -> bool:
 def _coverage(item: PropertyEvidence) -> Hashable:
     """Return the facts that a block states once for all its properties."""
     searches = frozenset(frozenset(values.items()) for values in item.completed_searches)
-    return item.describe_proofs(), searches, bool(item.searched)
+    proofs = frozenset(frozenset(scope.fixed.items()) for scope in item.proofs)
+    return item.describe_proofs(), proofs, searches, bool(item.searched)
 
 
 def summary_block(
-    label: str, own: Sequence[PropertyEvidence], searched: Sequence[str], omitted: Sequence[str]
+    label: str, own: Sequence[PropertyEvidence], searched: Sequence[Configuration], omitted: Sequence[str]
 ) -> SummaryBlock:
-    """Return the block of the model `label`, with the phrases of its largest searches and its `omitted` topics."""
+    """Return the block of the model `label`, with the largest `searched` configurations and its `omitted` topics."""
     subject, titles = _subject_and_titles(label, own)
-    entries = [("proved", own[0].describe_proofs().removeprefix("proved "))]
-    entries += [("" if number else "searched", phrase.removeprefix("on ")) for number, phrase in enumerate(searched)]
+    describe = partial(describe_plainly, model=own[0].model, wording=own[0].check.origin.notes.wording)
+    delivery = {engine: [REDELIVERY] for item in own for engine in item.engines_assuming_delivery}
+    proofs = own[0].proofs
+    free = [parameter.name for parameter in proofs[0].free if parameter.maximum is None]
+    options = (
+        describe(grid, free=free, conditions=delivery.get("proof", ()))
+        for grid in as_grids([scope.fixed for scope in proofs])
+    )
+    sizes = own[0].describe_proved_sizes() + own[0].proof_caveats
+    entries = [("proved", ", ".join(filter(None, [sizes, "; and ".join(options)])))]
+    largest = describe_largest(searched, partial(describe, conditions=delivery.get("search", ())))
+    entries += [("" if number else "searched", phrase) for number, phrase in enumerate(largest)]
     entries += [("assumes", "; ".join(_assumptions(own, titles))), ("unchecked", ", ".join(omitted))]
     shown = tuple((name, printable(text)) for name, text in entries if text)
     return SummaryBlock(printable(subject), printable(", ".join(titles)), shown)
@@ -65,12 +79,14 @@ def _subject_and_titles(label: str, own: Sequence[PropertyEvidence]) -> tuple[st
 
 def _assumptions(own: Sequence[PropertyEvidence], titles: Sequence[str]) -> Iterator[str]:
     """Yield the assumptions of all properties, and then those that only some need."""
-    common = [phrase for phrase in own[0].assumptions if all(phrase in item.assumptions for item in own)]
+    wording = own[0].check.origin.notes.wording
+    assumed = [[wording.get(phrase, phrase) for phrase in item.model_assumptions] for item in own]
+    common = [phrase for phrase in assumed[0] if all(phrase in phrases for phrases in assumed)]
     if common:
         yield join_names(common)
     by_extras: dict[str, list[str]] = {}
-    for item, title in zip(own, titles, strict=True):
-        if extras := [phrase for phrase in item.assumptions if phrase not in common]:
+    for phrases, title in zip(assumed, titles, strict=True):
+        if extras := [phrase for phrase in phrases if phrase not in common]:
             by_extras.setdefault(join_names(extras), []).append(title)
-    for phrases, names in by_extras.items():
-        yield f"for {join_names(names)}, {'also ' if common else ''}{phrases}"
+    for text, names in by_extras.items():
+        yield f"for {join_names(names)}, {'also ' if common else ''}{text}"

@@ -33,7 +33,7 @@ BY_WEIGHT = (
     EvidenceKind.VIOLATED,
 )
 """The kinds of evidence on a property. A violation outweighs everything else."""
-REDELIVERY = "each message keeps arriving until a step drops it"
+REDELIVERY = "every remaining message keeps arriving"
 MAX_OPTIONS_WIDTH = 40
 """The width up to which a proof's Boolean and enum parameters are part of its verdict."""
 
@@ -80,18 +80,22 @@ class PropertyEvidence:
 
     @property
     def assumptions(self) -> list[str]:
-        """The fairness under which the property holds, the assumptions of the suite, and any long list of options."""
+        """The `model_assumptions`, that of delivery, and any long list of options."""
         if self.strongest is EvidenceKind.VIOLATED:
             return []
+        is_long = len(self._options) > MAX_OPTIONS_WIDTH
+        options = [f"the options {self._options.removeprefix('with ')}"] if is_long else []
+        return [*self.model_assumptions, *self._delivery_assumptions(), *options]
+
+    @property
+    def model_assumptions(self) -> list[str]:
+        """The fairness under which the property holds, the assumptions of the suite, and the atomic steps."""
         names = [fair.name for claim in self.claims for fair in claim.scope.fairness]
         # A claim lists the weak fairness that strong fairness implies.
         implied = {name.replace("strong", "weak", 1) for name in names if name.startswith("strong")}
         fairness = sorted({name.partition(" of ")[0] for name in names if name not in implied})
         stated = [phrase for claim in self.claims for phrase in claim.scope.assumptions]
-        options = (
-            [f"the options {self._options.removeprefix('with ')}"] if len(self._options) > MAX_OPTIONS_WIDTH else []
-        )
-        return list(dict.fromkeys([*fairness, *stated, *self._delivery_assumptions(), *self._atomic_steps(), *options]))
+        return list(dict.fromkeys([*fairness, *stated, *self._atomic_steps()]))
 
     def _atomic_steps(self) -> list[str]:
         """Name the steps that the injected crashes do not interrupt. They are no part of a claim."""
@@ -99,14 +103,18 @@ class PropertyEvidence:
         assumed = (result.atomic_steps for result in results if isinstance(result, CheckResult | ProofResult))
         return [f"that {steps.describe()}" for steps in assumed if steps]
 
-    def _delivery_assumptions(self) -> list[str]:
-        """Say if the searches or the proofs rest on a default network with `loss=False`."""
-        engines = {
-            "search" if outcome.proof is None else "proof": result
+    @property
+    def engines_assuming_delivery(self) -> set[str]:
+        """The engines, "search" or "proof", whose verdict rests on a default network with `loss=False`."""
+        return {
+            "search" if outcome.proof is None else "proof"
             for outcome, claim in self.findings
             for result in outcome.properties
             if result.name == claim.subject.name and result.assumes_delivery
         }
+
+    def _delivery_assumptions(self) -> list[str]:
+        engines = self.engines_assuming_delivery
         if not engines:
             return []
         is_general = len(engines) == len({outcome.proof is None for outcome, _ in self.findings})
@@ -119,7 +127,7 @@ class PropertyEvidence:
             shown = {name: value for name, value in values.items() if value != self.model.defaults.get(name)}
             return f"violated with {format_parameters(shown)}" if shown else "violated"
         parts = []
-        if self._proofs:
+        if self.proofs:
             parts.append(self.describe_proofs())
         elif self._is_lost:
             parts.append("not proved")
@@ -135,7 +143,7 @@ class PropertyEvidence:
         return [claim for claim in self.claims if claim.evidence is evidence and claim.can_fail]
 
     @cached_property
-    def _proofs(self) -> list[ClaimScope]:
+    def proofs(self) -> list[ClaimScope]:
         """The scopes of the most general proofs, which differ only in their fixed parameters."""
         scopes = [claim.scope for claim in self._with(EvidenceKind.PROVED)]
         best = max(scopes, key=lambda scope: (scope.integers.is_any_size, len(scope.free)), default=ClaimScope())
@@ -144,7 +152,7 @@ class PropertyEvidence:
     @cached_property
     def _options(self) -> str:
         """The Boolean and enum values of the general proofs, or "" if one of them has the defaults."""
-        general = [scope.fixed for scope in self._proofs if scope.free]
+        general = [scope.fixed for scope in self.proofs if scope.free]
         options = [{name: value for name, value in fixed.items() if type(value) is not int} for fixed in general]
         return "" if self.model.defaults in options else list_configurations(options, self.model)
 
@@ -158,34 +166,42 @@ class PropertyEvidence:
         return ""
 
     def describe_proofs(self) -> str:
-        """Describe the scope of the proofs, for every format of the summary."""
-        integers = self._proofs[0].integers
+        """Describe the scope of the proofs, for a row of the summary."""
+        integers = self.proofs[0].integers
         if not integers.free:
             implied = {name: value for name, value in self.model.defaults.items() if name not in self._narrower_options}
             model = replace(self.model, defaults=implied)
-            words = [describe_configurations([scope.fixed for scope in self._proofs], model)]
+            words = [describe_configurations([scope.fixed for scope in self.proofs], model)]
         else:
             defaults = [f"{name}={self.model.defaults[name]}" for name in self._narrower_options]
-            words = [_describe_any_size(integers) if integers.is_any_size else format_full_scope(integers)]
+            words = [self.describe_proved_sizes()]
             options = self._options if len(self._options) <= MAX_OPTIONS_WIDTH else ""
             settings = ["" if self._condition else options, f"with {join_names(defaults)}" if defaults else ""]
             stated = " and ".join(filter(None, settings))
             words.append("and" if stated and integers.fixed else "")
             words.append(", ".join(filter(None, [stated, self._condition])))
         is_weaker = self._is_lost and not integers.is_any_size
-        failures = {kind for scope in self._proofs for kind in scope.possible_failures}
-        limits = self._free_limits() if integers.is_any_size else []
-        if limits:
-            words.insert(1, f"and any {join_names(limits)}")
-        caveats = format_proof_caveats(failures, is_bounded=any(scope.bounds for scope in self._proofs))
-        return " ".join(filter(None, ["proved only" if is_weaker else "proved", *words])) + caveats
+        return " ".join(filter(None, ["proved only" if is_weaker else "proved", *words])) + self.proof_caveats
+
+    def describe_proved_sizes(self) -> str:
+        """Describe the integer parameters of proofs in which some are free."""
+        integers = self.proofs[0].integers
+        if not integers.is_any_size:
+            return format_full_scope(integers)
+        limits = self._free_limits()
+        return _describe_any_size(integers) + (f" and any {join_names(limits)}" if limits else "")
+
+    @property
+    def proof_caveats(self) -> str:
+        failures = {kind for scope in self.proofs for kind in scope.possible_failures}
+        return format_proof_caveats(failures, is_bounded=any(scope.bounds for scope in self.proofs))
 
     @cached_property
     def _narrower_options(self) -> list[str]:
         """The parameters whose default a proof must name, because another value is searched but not proved."""
         options = []
         for name, default in self.model.defaults.items():
-            proved = {scope.fixed.get(name) for scope in self._proofs}
+            proved = {scope.fixed.get(name) for scope in self.proofs}
             searched = {values.get(name) for values in self.completed_searches}
             is_implied = not self._options or proved == {default}
             if is_implied and searched - proved:
@@ -196,7 +212,7 @@ class PropertyEvidence:
         """Return the parameters in the bounds of the general proofs, if those cover every value of every bound."""
         limits: list[str] = []
         for outcome, claim in self.findings:
-            if claim.evidence is EvidenceKind.PROVED and claim.scope in self._proofs and claim.scope.bounds:
+            if claim.evidence is EvidenceKind.PROVED and claim.scope in self.proofs and claim.scope.bounds:
                 bounds = (
                     [bound for bound in outcome.proof.bounds if not bound.lifted_by]
                     if outcome.proof is not None
@@ -205,21 +221,21 @@ class PropertyEvidence:
                 if not bounds or not all(bound.varies_with for bound in bounds):
                     return []
                 limits += (name for bound in bounds for name in bound.varies_with)
-        covered = (free for free in self._proofs[0].free if free.name in limits)
+        covered = (free for free in self.proofs[0].free if free.name in limits)
         return [str(free) if (free.minimum or 0) > 1 else free.name for free in covered]
 
     @property
     def is_proved_for_any_size(self) -> bool:
-        return bool(self._proofs) and self._proofs[0].integers.is_any_size
+        return bool(self.proofs) and self.proofs[0].integers.is_any_size
 
     @property
     def is_proved_generally(self) -> bool:
         return self.is_proved_for_any_size and not self._options
 
     @property
-    def has_proof_with_exceptions(self) -> bool:
+    def has_conditional_proof(self) -> bool:
         """True if a proof for any size lacks the default options, has a bound, or assumes that no step fails."""
-        has_caveat = any(scope.bounds or scope.possible_failures for scope in self._proofs)
+        has_caveat = any(scope.bounds or scope.possible_failures for scope in self.proofs)
         return self.is_proved_for_any_size and (bool(self._options) or has_caveat)
 
     def _search_verdict(self, searches: Sequence[SuiteClaim]) -> str:

@@ -10,6 +10,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
 from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
+from quorate_reports.commands.suite.evidence import PropertyEvidence
 from quorate_reports.commands.suite.losses import describe_losses
 from quorate_reports.commands.suite.summary import listed_evidence, unchecked_highlights
 from quorate_reports.text.console import BAD, GOOD, WARN
@@ -123,10 +124,19 @@ def _basis(result: SuiteResult) -> str:
         return f", but {join_names(names)} {'were' if names[1:] else 'was'} not checked"
     evidence = listed_evidence(result.suites, result.outcomes)
     others = [item for item in evidence if not item.is_proved_for_any_size]
-    caveat = ", with exceptions" if any(item.has_proof_with_exceptions for item in evidence) else ""
+    caveat = _conditions(evidence)
     if not others:
         return f"; proved for any size{caveat}" if evidence else ""
     verb = "searched" if all(item.strongest is EvidenceKind.SEARCHED for item in others) else "checked"
     if proved := len(evidence) - len(others):
         return f"; {proved} of {len(evidence)} properties proved for any size{caveat}, the rest only {verb}"
     return f"; only {verb}, within the stated scope"
+
+
+def _conditions(evidence: Sequence[PropertyEvidence]) -> str:
+    """Name the models with a proof that needs other options, has a bound, or assumes that no step fails."""
+    models = list(dict.fromkeys(item.model.name for item in evidence if item.has_conditional_proof))
+    if not models:
+        return ""
+    is_general = {item.model.name for item in evidence if item.is_proved_for_any_size} == set(models)
+    return " under the stated conditions" if is_general else f" ({join_names(models)} under the stated conditions)"

@@ -4,7 +4,7 @@ A phrase names only configurations that were checked. A Boolean or enum paramete
 network option that it omits is as declared, and a fault that it omits was not injected.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from quorate.analyses.suite.claim import ParameterValue
 from quorate.analyses.suite.model_facts import ModelFacts
@@ -15,6 +15,7 @@ type Configuration = Mapping[str, ParameterValue]
 type Grid = dict[str, frozenset[ParameterValue]]
 """The configurations with every combination of these parameter values."""
 MAX_PHRASE_WIDTH = 64
+MAX_SEARCHED_LINES = 5
 AS_DECLARED = "as declared"
 
 
@@ -27,10 +28,14 @@ def describe_configurations(configurations: Sequence[Configuration], model: Mode
     return f"in {len(distinct)} configurations {describe_sizes(configurations, model)}".rstrip()
 
 
-def describe_largest(configurations: Sequence[Configuration], model: ModelFacts) -> list[str]:
-    """Describe the configurations that no other one exceeds, with one phrase for each grid."""
+def describe_largest(configurations: Sequence[Configuration], describe: Callable[[Grid], str]) -> list[str]:
+    """Describe the configurations that no other one exceeds, and count the grids that exceed the limit on lines."""
     largest = [small for small in configurations if not any(_exceeds(large, small) for large in configurations)]
-    return [_describe_grid(grid, model) or "at the defaults" for grid in _grids(largest)]
+    phrases = [describe(grid) or "at the defaults" for grid in as_grids(largest)]
+    if len(phrases) <= MAX_SEARCHED_LINES:
+        return phrases
+    shown = phrases[: MAX_SEARCHED_LINES - 1]
+    return [*shown, f"in {len(phrases) - len(shown)} more ways, which the suite file lists"]
 
 
 def without_small_fault_searches(configurations: Sequence[Configuration]) -> list[Configuration]:
@@ -56,11 +61,12 @@ def has_defaults(configuration: Configuration, model: ModelFacts) -> bool:
 
 def list_configurations(configurations: Sequence[Configuration], model: ModelFacts) -> str:
     """Describe exactly these configurations, at any length."""
-    grids = _grids(configurations)
-    return ", and ".join(_describe_grid(grid, model) or ("at the defaults" if grids[1:] else "") for grid in grids)
+    grids = as_grids(configurations)
+    return ", and ".join(describe_grid(grid, model) or ("at the defaults" if grids[1:] else "") for grid in grids)
 
 
-def _grids(configurations: Sequence[Configuration]) -> list[Grid]:
+def as_grids(configurations: Sequence[Configuration]) -> list[Grid]:
+    """Return few grids that together have exactly these configurations."""
     names = list(dict.fromkeys(name for configuration in configurations for name in configuration))
     grids = [{name: frozenset([_value(configuration, name)]) for name in names} for configuration in configurations]
     for name in names:
@@ -77,7 +83,7 @@ def describe_sizes(configurations: Sequence[Configuration], model: ModelFacts) -
     """Describe the numbers of nodes, as in `on 2 to 4 servers`, or return "" if the model has no nodes."""
     if model.nodes is None:
         return ""
-    return _describe_grid(
+    return describe_grid(
         {model.nodes: frozenset(configuration[model.nodes] for configuration in configurations)}, model
     )
 
@@ -91,21 +97,21 @@ def _merge_along(name: str, grids: Sequence[Grid]) -> list[Grid]:
     return list(merged.values())
 
 
-def _describe_grid(grid: Grid, model: ModelFacts) -> str:
+def describe_grid(grid: Grid, model: ModelFacts) -> str:
     nodes = ""
     settings = []
     for name, values in grid.items():
         if name == model.nodes and values != {1}:
             noun = counted_nodes(name) if len(name) > 1 else ""
-            nodes = f"on {_format_values(values)} {noun or 'nodes'}"
+            nodes = f"on {format_values(values)} {noun or 'nodes'}"
         elif len(values) == model.choice_counts.get(name) and len(values) > 2:
             settings.append(f"every {name}")
         elif values != {model.defaults.get(name, AS_DECLARED)}:
-            settings.append(f"{name}={_format_values(values)}")
+            settings.append(f"{name}={format_values(values)}")
     return f"{nodes} with {', '.join(settings)}".lstrip() if settings else nodes
 
 
-def _format_values(values: frozenset[ParameterValue]) -> str:
+def format_values(values: frozenset[ParameterValue]) -> str:
     """Format values as `3`, `2 to 4` or `pull and push`."""
     numbers = sorted(value for value in values if type(value) is int)
     if len(numbers) > 2 and numbers[-1] - numbers[0] == len(values) - 1:

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import groupby
 from pathlib import Path
 
@@ -18,12 +19,15 @@ from quorate.data.proof_scope import ScopeLimit
 from quorate.data.trace import TEMPORAL_KINDS, violation_name
 from quorate_reports.commands.suite.blocks import SummaryBlock, fits_one_block, summary_block
 from quorate_reports.commands.suite.evidence import BY_WEIGHT, PropertyEvidence
-from quorate_reports.commands.suite.scopes import Configuration, describe_largest, without_small_fault_searches
+from quorate_reports.commands.suite.scopes import (
+    Configuration,
+    describe_grid,
+    describe_largest,
+    without_small_fault_searches,
+)
 from quorate_reports.text.proof_scope import format_limits
 from quorate_reports.text.properties import LIVENESS_KINDS
 from quorate_reports.text.values import printable
-
-MAX_SEARCHED_LINES = 5
 
 
 @dataclass(frozen=True)
@@ -99,12 +103,12 @@ def summarize(
                 if len(suites) > 1:
                     # The summary of several protocols has to fit on a screen.
                     configurations = without_small_fault_searches(configurations)
-                largest = _largest(configurations, of_model[0].model)
-                blocks.append(summary_block(label, of_model, largest, omitted))
+                blocks.append(summary_block(label, of_model, configurations, omitted))
             else:
                 in_rows += of_model
                 unstated = [values for item in of_model for values in item.unstated_configurations()]
-                searched += (f"Searched {label} {phrase}" for phrase in _largest(unstated, of_model[0].model))
+                largest = describe_largest(unstated, partial(describe_grid, model=of_model[0].model))
+                searched += (f"Searched {label} {phrase}" for phrase in largest)
         rows += _rows([item for item in evidence if any(item is other for other in in_rows)], labels)
         where = f" in {suite.name}" if len(suites) > 1 else ""
         if invariants := [_describe_vacuous(item) for item in vacuous if item.suite is suite]:
@@ -149,15 +153,6 @@ def unchecked_highlights(suites: Sequence[Suite], outcomes: Sequence[CheckOutcom
                 checked.update(check.properties)
         unchecked += (name for check in suite.checks for name in check.origin.highlight if name not in checked)
     return list(dict.fromkeys(unchecked))
-
-
-def _largest(configurations: Sequence[Configuration], model: ModelFacts) -> list[str]:
-    """Describe the largest configurations, and count those that exceed the limit on lines."""
-    phrases = describe_largest(configurations, model)
-    if len(phrases) <= MAX_SEARCHED_LINES:
-        return phrases
-    shown = phrases[: MAX_SEARCHED_LINES - 1]
-    return [*shown, f"in {len(phrases) - len(shown)} more ways, which the suite file lists"]
 
 
 def _limits(evidence: Sequence[PropertyEvidence]) -> dict[str, tuple[ScopeLimit, ...]]:

@@ -20,6 +20,7 @@ FACTS = ModelFacts(
     boolean_docs={"lossy": "messages are lost"},
     choice_counts={"lossy": 2, "mode": 3},
 )
+AT_DEFAULTS = ", with lossy and mode=push"
 BOTH = ("safe", "live")
 BOUND = (Fingerprinted.of_text("within(x < 3)"),)
 
@@ -38,15 +39,20 @@ def search(names=BOTH, evidence=EvidenceKind.SEARCHED, bounds=(), *, can_fail=Tr
     return claims(evidence, names, scope, can_fail=can_fail)
 
 
-def short_summary(*checks, titles=None):
+def short_summary(*checks, **notes):
     check = SearchCheck("m.py")
-    check = replace(check, origin=replace(check.origin, notes=replace(check.origin.notes, titles=titles or {})))
+    check = replace(check, origin=replace(check.origin, notes=replace(check.origin.notes, **notes)))
     outcomes = [CheckOutcome(check, "holds", Exit.HOLDS, model=FACTS, claims=tuple(own)) for own in checks]
     return summarize([Suite(Path(), (check,))], outcomes, is_short=True)
 
 
-def entries(*checks):
-    summary = short_summary(*checks)
+def entries(*checks, **notes):
+    """Return the entries of the only block, without the settings that all of its checks leave at their defaults."""
+    return [(label, text.replace(AT_DEFAULTS, "")) for label, text in all_entries(*checks, **notes)]
+
+
+def all_entries(*checks, **notes):
+    summary = short_summary(*checks, **notes)
     [block] = summary.blocks
     assert not summary.rows
     return list(block.entries)
@@ -55,8 +61,8 @@ def entries(*checks):
 def test_a_block_lists_only_the_largest_searches():
     assert entries(proof(), search(sites=2), search(sites=4), search(crashes=1)) == [
         ("proved", "for any size"),
-        ("searched", "4 sites with crashes=0"),
-        ("", "3 sites with crashes=1"),
+        ("searched", "4 sites and 0 crashes"),
+        ("", "3 sites and 1 crash"),
         ("unchecked", "progress"),
     ]
 
@@ -66,37 +72,51 @@ def test_an_assumption_of_some_properties_names_them():
     assert ("assumes", "no crashes; for live, also a stable leader") in lines
 
 
-def test_a_proof_at_one_boolean_value_is_described_by_its_doc():
-    assert entries(proof(lossy=False), search())[0] == ("proved", "for any size unless messages are lost")
+def test_a_block_names_every_fixed_parameter():
+    assert all_entries(proof(lossy=False), search(values=1, max_term=2))[:2] == [
+        ("proved", "for any size, with mode=push, without lossy"),
+        ("searched", "3 sites and 1 value, with lossy, mode=push and max_term=2"),
+    ]
+
+
+WORDING = {"max_term": "term", "mode=push": "in push mode", "lossy=false, max_term=2": "if losses stop"}
+
+
+@pytest.mark.parametrize(
+    ("values", "phrase"),
+    [
+        ({"max_term": 1}, "3 sites and 1 term, with lossy, in push mode"),
+        ({"max_term": 2, "lossy": False}, "3 sites, in push mode, if losses stop"),
+        ({"max_term": 3, "lossy": False, "mode": "pull"}, "3 sites and 3 terms, with mode=pull, without lossy"),
+    ],
+)
+def test_the_wording_of_a_suite_applies_only_to_its_exact_settings(values, phrase):
+    assert ("searched", phrase) in all_entries(proof(), search(**values), wording=WORDING)
 
 
 @pytest.mark.parametrize(
     ("proved", "scope"),
     [
-        (["push"], "for any size with mode=push"),
-        (["push", "pull"], "for any size with mode=push"),
-        (["push", "pull", "both"], "for any size"),
+        (["push"], "with lossy and mode=push"),
+        (["push", "pull"], "with lossy and mode=pull and push"),
+        (["push", "pull", "both"], "with lossy, for every mode"),
     ],
 )
 def test_searches_in_every_mode_do_not_pass_for_proofs(proved, scope):
     searches = [search(mode=mode) for mode in ("push", "pull", "both")]
-    lines = entries(*(proof(mode=mode) for mode in proved), *searches)
-    assert lines[:2] == [("proved", scope), ("searched", "3 sites with every mode")]
-
-
-def test_two_of_three_modes_are_named():
-    assert ("searched", "3 sites with mode=pull and push") in entries(proof(), search(), search(mode="pull"))
+    lines = all_entries(*(proof(mode=mode) for mode in proved), *searches)
+    assert lines[:2] == [("proved", f"for any size, {scope}"), ("searched", "3 sites, with lossy, for every mode")]
 
 
 def test_a_search_may_be_too_small_for_a_property_that_another_search_tests():
     wide = search(["safe"], sites=5) + search(["live"], sites=5, can_fail=False)
-    assert ("searched", "5 sites with crashes=0") in entries(proof(), wide, search(crashes=1))
+    assert ("searched", "5 sites and 0 crashes") in entries(proof(), wide, search(crashes=1))
 
 
 @pytest.mark.parametrize("late", [0, 1])
 def test_an_omitted_network_option_is_not_zero(late):
     lines = entries(proof(), search(), search(**{"net.late": late}))
-    assert ("searched", f"3 sites with net.late={late} and as declared") in lines
+    assert ("searched", f"3 sites, with lossy, mode=push and net.late={late} and as declared") in lines
 
 
 def test_a_search_without_a_network_option_does_not_name_it():
@@ -104,7 +124,8 @@ def test_a_search_without_a_network_option_does_not_name_it():
 
 
 def test_a_proof_names_its_network_option():
-    assert entries(proof(**{"net.when_full": "prune"}))[0] == ("proved", "for any size with net.when_full=prune")
+    [(_, scope), *_] = all_entries(proof(**{"net.when_full": "prune"}))
+    assert scope == "for any size, with lossy, mode=push and net.when_full=prune"
 
 
 @pytest.mark.parametrize(

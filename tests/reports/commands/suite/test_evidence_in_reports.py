@@ -102,7 +102,7 @@ def test_a_property_has_one_line_with_its_scope_and_the_report_lists_its_lemmas(
     Path("quorate.toml").write_text(SUITE)
     output = quorate("test", "--workers", "1").out
     assert re.search(f"\nLow votes +proved for any size {scope}.*\n  in Derived +holds", output)
-    assert "with exceptions" in output.partition("\nLow votes")[0]
+    assert "under the stated conditions" in output.partition("\nLow votes")[0]
     page = BeautifulSoup(Path("quorate-out/test-report.html").read_text(encoding="utf-8"), "html.parser")
     assert "low_votes: proved with low_terms" in page.select_one(".lemmas").text
     assert f"z3 {z3.get_version_string()}" in page.select_one(".provenance").text
@@ -125,7 +125,7 @@ def test_the_headline_counts_a_property_that_cannot_fail_at_the_checked_size():
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("other_checks", "ending"),
-    [("", ", but low_votes was not checked"), (BIG_CHECK, "; proved for any size, with exceptions")],
+    [("", ", but low_votes was not checked"), (BIG_CHECK, "; proved for any size under the stated conditions")],
     ids=["no check", "a big check"],
 )
 def test_the_headline_names_a_highlighted_property_without_a_check(other_checks, ending):
