@@ -26,14 +26,11 @@ PYTEST_CACHE ?= .pytest_cache
 # One worker per available CPU, as tests/conftest.py counts them. An idle worker steals tests from the others.
 PYTEST := $(BIN)/python -m pytest -n auto --dist worksteal -o cache_dir=$(PYTEST_CACHE)
 
-# What `make test` does with the long cases that it finds: report or record.
-LONG_CASES := report
-
 # Pyodide, from npm, and the latest PyPI packages that are built for it. It has its own Python, 3.14.
 PYODIDE := build/pyodide-314.0.8
 FOR_IT  := build/packages-for-pyodide
 
-.PHONY: help demo test test-slow test-both test-full test-random test-newest test-browser release-check long-cases coverage lock lint style types docs site playground gallery baselines benchmark wheel clean
+.PHONY: help demo test test-slow test-both test-full test-random test-newest test-browser release-check durations coverage lock lint style types docs site playground gallery baselines benchmark wheel clean
 .NOTPARALLEL:
 
 help:
@@ -46,8 +43,8 @@ help:
 	@echo "make test-random the random and differential tests, with many more examples and no time limit"
 	@echo "make test-newest both tiers, with the newest release of every dependency"
 	@echo "make test-browser test the WebAssembly engine and the playground"
-	@echo "make release-check all stages of CI, Wine and every shard; resumes, and STAGES='wine full-planted' runs a part"
-	@echo "make long-cases  time the first tier, and move its long cases to the second"
+	@echo "make release-check CI, the pinned verdicts, the corpus, the papers' planted bugs and the stored files; two hours"
+	@echo "make durations   record the CPU times of the earlier runs, and list the longest tests"
 	@echo "make coverage    both tiers, with a line coverage report, also as HTML in build/coverage"
 	@echo "make lock        update the pinned versions in $(LOCK)"
 	@echo "make lint        ruff's linter and formatter, and mypy"
@@ -64,7 +61,7 @@ demo: $(RUNTIME)
 	$(BIN)/quorate test raft-paper paxos-paper gossip-paper --fresh
 
 # The first tier compiles thousands of tiny models, which LLVM's optimizer would only delay.
-FIRST_TIER := QUORATE_NO_OPTIMIZE=1 $(PYTEST) -m "not slow and not full" --long-cases=$(LONG_CASES)
+FIRST_TIER := QUORATE_NO_OPTIMIZE=1 $(PYTEST) -m "not slow and not full"
 # Deterministic simulation scans every object in its process, so its tests are three times as fast in their own.
 SIMULATION := tests/checker/extensions/conformance
 
@@ -76,10 +73,8 @@ else
 	@$(FIRST_TIER) --ignore=$(SIMULATION)
 endif
 
-# Without the file, the first tier includes the demoted cases. Without the cache, each case compiles its models.
-long-cases: $(DEV)
-	@rm -rf tests/support/long_cases.txt .pytest_cache
-	@$(MAKE) test LONG_CASES=record TESTS=
+durations: $(DEV)
+	@$(BIN)/python tests/support/durations.py
 
 test-slow: $(DEV)
 	@$(PYTEST) -m "slow and not full" $(TESTS)
@@ -125,7 +120,7 @@ else
 endif
 
 release-check:
-	@.ci/run --release $(STAGES) $(SHARD:%=full-%)
+	@.ci/run --release
 
 test-random: $(DEV)
 	@QUORATE_TEST_RANDOM=1 QUORATE_TEST_OFFSET=none $(PYTEST) -m "hypothesis or full" --hypothesis-profile=random \

@@ -10,15 +10,11 @@ PAIRED=(
     released wheel etcd slow-others mac workflows
 )
 REQUIRED=(demo "${PAIRED[@]}")
+# The parts of the full tier that a release must pass too, longest first.
+RELEASE=(release-{stored,corpus,verdicts,papers,raft-full})
+PAIRED+=("${RELEASE[@]}")
 read -ra shards < <(sed -n 's/^SHARDS := //p' Makefile)
 OPTIONAL=(wine "${shards[@]/#/full-}")
-
-# These stages read no page of the manual, so the release check keeps their passes after a change of wording.
-INDEPENDENT_OF_MANUAL=(
-    demo protocols released etcd mac wine
-    full-{aliasing,searches,proofs,solvers,suites,copies,edits,receipts,planted,released}
-    full-raft-full{,-features,-changes}
-)
 
 # These parts of the second tier have stages of their own.
 DOCS_TESTS=(tests/reports/test_{protocol_pages,tutorial,documented_commands}.py)
@@ -158,6 +154,20 @@ stage_workflows() {
 
 # Wine's setup may need apt, which the early installations of other stages may still hold.
 stage_wine() { locked apt .ci/wine; }
+
+stage_release() {
+    need_venv
+    local tests
+    case $1 in
+        stored) tests="tests/released -k latest" ;;
+        corpus) tests=tests/corpus ;;
+        verdicts) tests=tests/models/test_expected.py ;;
+        papers) tests="tests/planted tests/models/test_raft_paper.py -k paper" ;;
+        raft-full) tests=tests/models/test_raft_full.py::test_suite_of_a_copy_passes_with_the_shipped_baseline ;;
+    esac
+    # The required stages have run the other tiers.
+    make test-full TESTS="$tests -m full"
+}
 
 stage_full() {
     need_venv

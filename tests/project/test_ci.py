@@ -1,7 +1,6 @@
 """`.ci/run` reports each stage truthfully, and the workflows, the shards and tests/README.md omit nothing."""
 
 import os
-import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -11,7 +10,9 @@ import yaml
 
 STAGES = """\
 REQUIRED=(first broken last)
-OPTIONAL=()
+RELEASE=(release-extra)
+OPTIONAL=(wine)
+stage_release() { [[ $1 == extra && -z ${PYTEST_ADDOPTS-} ]]; }
 stage_first() { true; }
 stage_broken() { no-such-tool; true; }
 stage_last() { true; }
@@ -20,27 +21,13 @@ stage_last() { true; }
 OVERLAPPING_STAGES = """\
 PAIRED=(left right)
 REQUIRED=(left right alone)
+RELEASE=()
 OPTIONAL=()
 mkfifo pipe
 stage_left() { echo left starts; timeout 60 tee pipe; echo left ends; }
 stage_right() { echo right starts; timeout 60 cat pipe; echo right ends; }
 stage_alone() { true; }
 """
-RELEASE_STAGES = """\
-PAIRED=(first second)
-REQUIRED=(first second)
-OPTIONAL=(wine full-a-b)
-INDEPENDENT_OF_MANUAL=(second full-a-b)
-need_basics() { true; }
-note() { echo "$1" >>build/ran; }
-stage_first() { note first; [[ $QUORATE_TEST_OFFSET == none && -z ${PYTEST_ADDOPTS-}${MAKEFLAGS-} ]]; }
-stage_second() { note second; ${SECOND-}; true; }
-stage_wine() { note wine; ${WINE-}; true; }
-stage_full() { note "full-$1"; }
-"""
-EVERY_STAGE = ["first", "full-a-b", "second", "wine"]
-RELEASE_PASSED = "The release check passed."
-COMMIT = "git add --all && git -c user.name=Test -c user.email=test@example.org commit --no-gpg-sign --message test"
 
 
 def words_of(repository, *command):
@@ -79,6 +66,7 @@ def run_ci(repository, tmp_path):
         (["--skip", "broken"], 0, {"first": "passed", "broken": "skipped", "last": "passed", "total": "passed"}),
         (["frist"], 2, {}),
         (["--skip"], 2, {}),
+        (["--release", "--skip", "broken"], 2, {}),
     ],
 )
 def test_run_ends_with_the_result_of_each_stage(arguments, code, results, paired, run_ci):
@@ -130,99 +118,24 @@ def test_a_stage_gets_the_object_code_of_an_earlier_one_but_no_proofs(run_ci):
     assert ended.returncode == 0, ended.stdout
 
 
-@pytest.fixture
-def release_check(repository, tmp_path):
-    """A function that runs `make release-check` with other stages, and returns the process and the stages that ran."""
-    shutil.copytree(repository / ".ci", tmp_path / ".ci")
-    (tmp_path / ".ci/stages.sh").write_text(RELEASE_STAGES)
-    (tmp_path / "tests/support").mkdir(parents=True)
-    for name in ("Makefile", ".gitignore", "LICENSE", "tests/support/sample_offset.py"):
-        shutil.copy(repository / name, tmp_path / name)
-    words_of(tmp_path, "bash", "-c", f"mkdir build && git init && {COMMIT}")
-
-    def run(*variables):
-        log = tmp_path / "build/ran"
-        log.write_text("")
-        # The `make` that runs this test exports variables such as SHARD.
-        environment = {"PATH": os.environ["PATH"]}
-        command = ["make", "release-check", *variables]
-        ended = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True)
-        return ended, sorted(log.read_text().split())
-
-    return run
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("failing", ["second", "wine"])
-def test_the_release_check_repeats_only_what_has_not_passed(failing, release_check):
-    ended, ran = release_check(f"{failing.upper()}=false", "QUORATE_TEST_OFFSET=1", "PYTEST_ADDOPTS=--collect-only")
-    assert (ended.returncode, ran) == (2, EVERY_STAGE)
-    assert RELEASE_PASSED not in ended.stdout
-    for expected in ([failing], []):
-        ended, ran = release_check()
-        assert (ended.returncode, ran) == (0, expected)
-        assert RELEASE_PASSED in ended.stdout
-        assert set(re.findall(r"(\S+) +passed +\d+ min \d+ s", ended.stdout)) == {*EVERY_STAGE, "total"}
-
-
-@pytest.mark.slow
-def test_a_part_of_the_release_check_lists_the_rest_and_gives_no_verdict(release_check):
-    ended, ran = release_check("SHARD=a-b")
-    assert (ended.returncode, ran) == (0, ["full-a-b"])
-    assert "Left to run: first second wine\n" in ended.stdout
-    assert RELEASE_PASSED not in ended.stdout
-    assert release_check("STAGES=wine", "WINE=false")[0].returncode == 2
-    assert release_check()[1] == ["first", "second", "wine"]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("change", ["echo >>LICENSE", "touch new", "rm LICENSE", "chmod +x LICENSE"])
-def test_an_uncommitted_change_restarts_the_release_check_and_its_commit_does_not(change, release_check, tmp_path):
-    release_check()
-    words_of(tmp_path, "bash", "-c", change)
-    assert release_check()[1] == EVERY_STAGE
-    words_of(tmp_path, "bash", "-c", COMMIT)
-    ended, ran = release_check()
-    assert (ended.returncode, ran) == (0, [])
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("page", ["README.md", "docs/how-to/guide.md"])
-def test_a_change_of_wording_repeats_only_the_stages_that_read_the_manual(page, release_check, tmp_path):
-    release_check()
-    words_of(tmp_path, "bash", "-c", f"mkdir -p docs/how-to; echo text >{page}")
-    ended, ran = release_check()
-    assert ran == ["first", "wine"]
-    assert RELEASE_PASSED in ended.stdout
-    (tmp_path / "docs/conf.py").touch()
-    assert release_check()[1] == EVERY_STAGE
-
-
-@pytest.mark.slow
-def test_a_stage_does_not_count_if_the_source_changes_while_it_runs(release_check, tmp_path):
-    ended, ran = release_check("WINE=touch new")
-    assert (ended.returncode, ran) == (2, ["first", "second", "wine"])
-    (tmp_path / "new").unlink()
-    assert release_check()[1] == ["full-a-b", "wine"]
-
-
-@pytest.mark.slow
-def test_the_release_check_refuses_to_skip_a_stage_or_to_run_without_git(release_check, tmp_path):
-    ended, ran = release_check("STAGES=--skip wine")
-    assert (ended.returncode, ran) == (2, [])
-    shutil.rmtree(tmp_path / ".git")
-    ended, ran = release_check()
-    assert (ended.returncode, ran) == (2, [])
+def test_the_release_check_adds_its_stages_and_ignores_options_that_weaken_them(run_ci, monkeypatch):
+    monkeypatch.setenv("PYTEST_ADDOPTS", "--collect-only")
+    ended, reported = run_ci(f"{STAGES}PAIRED=()\nstage_broken() {{ true; }}", "--release")
+    assert ended.returncode == 0
+    assert list(reported) == ["first", "broken", "last", "release-extra", "total"]
 
 
 @pytest.mark.parametrize(("workflow", "array"), [("ci.yml", "REQUIRED"), ("full.yml", "OPTIONAL")])
-def test_every_stage_is_in_a_workflow_and_documented(workflow, array, repository):
+def test_every_stage_is_in_a_workflow(workflow, array, repository):
     job = yaml.safe_load((repository / ".github/workflows" / workflow).read_text())["jobs"]["stages"]
     names = stages(repository, array)
     # GitHub runs the smoke test on Windows itself.
     assert set(" ".join(job["strategy"]["matrix"]["stages"]).split()) == set(names) - {"wine"}
+
+
+def test_the_guide_says_when_to_run_each_shard(repository):
     guide = (repository / "tests/README.md").read_text()
-    assert [name for name in names if f"| `{name.removeprefix('full-')}` |" not in guide] == []
+    assert [name for name in stages(repository, "shards") if f"`{name}`" not in guide] == []
 
 
 def second_tier_commands(repository, command, make="true"):

@@ -34,7 +34,9 @@ HERE = Path(__file__).parent
 RECORDER = runpy.run_path(str(HERE / "shipped_searches.py"))
 RELEASES = sorted(path.parent.name for path in HERE.glob(f"*/{RECORDER['ARCHIVE']}"))
 BEFORE_RAFT_FULL = ("b837b05", "86bd0b6", "78f4786d")
-PARTS = 24
+LATEST = max(name for name in RELEASES if "." in name)
+"""The release check selects the cases of this release by the word "latest"."""
+PARTS = 12
 """The number of tests among which the searches are dealt out, so that each takes about a minute."""
 CHANGED_MODULES = {
     ".".join(path.relative_to(release).with_suffix("").parts)
@@ -179,6 +181,7 @@ def test_stored_paxos_search_opens(release, tmp_path, prepare):
 @pytest.mark.parametrize(
     "release",
     [pytest.param(name, marks=pytest.mark.slow if name in BEFORE_RAFT_FULL else pytest.mark.full) for name in RELEASES],
+    ids=lambda name: "latest" if name == LATEST else name,
 )
 def test_stored_searches_of_all_shipped_models_open(release, tmp_path, prepare):
     assert unexpected_results(release, unpack(release, tmp_path), prepare) == {}
@@ -192,11 +195,11 @@ def contents(folder):
     return frozenset((re.sub(r"(level-\d+-\d+)-\w+", r"\1", name), content) for name, content in files.items())
 
 
-@pytest.fixture(scope="module")
-def resumable(tmp_path_factory):
+@pytest.fixture(scope="module", params=[[LATEST], sorted({*RELEASES} - {LATEST})], ids=["latest", "earlier"])
+def resumable(request, tmp_path_factory):
     """For each search, the folders that must resume. What several releases stored alike is listed once."""
     distinct = {}
-    for release in RELEASES:
+    for release in request.param:
         for folder in unpack(release, tmp_path_factory.mktemp(f"{release}-")):
             if expected_refusal(release, folder.name) is None:
                 distinct.setdefault((folder.name, contents(folder)), folder)
