@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-pytest_plugins = ["hidden_bugs", "long_cases", "tiers"]
+pytest_plugins = ["durations", "hidden_bugs", "tiers"]
 
 # The quick profile is deterministic and has no deadlines, so neither a new example nor a slow machine fails an
 # unrelated change. The random profile draws many new examples.

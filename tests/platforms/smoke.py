@@ -190,6 +190,8 @@ def schedules():
     assert "of 300" not in output, output
 
 
+# This step can fail under Wine if Quorate gets the lowest process ID: psutil then reports no parent, so Quorate
+# quotes the command for PowerShell instead of cmd.
 @step
 def paste():
     """A printed command, with a space and a percent sign in an argument, works in the shell that started Quorate."""

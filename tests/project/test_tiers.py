@@ -8,7 +8,7 @@ import sys
 from collections import Counter
 
 import pytest
-from long_cases import read_long_cases, write_long_cases
+from durations import RECORD, format_durations, merge_log, read_durations
 from sample_offset import VARIABLE, choose_offset
 from tiers import SAMPLED_TESTS, read_sampled_tests
 
@@ -34,11 +34,11 @@ def test_long(): pass
 """
 # The tests advance a fake CPU clock.
 TIMED_EXAMPLES = """
-import long_cases
+import durations
 import pytest
 
 clock = []
-long_cases._cpu_seconds = lambda: sum(clock)
+durations._cpu_seconds = lambda: sum(clock)
 
 @pytest.fixture(scope="module")
 def shared(): clock.append(5)
@@ -81,7 +81,7 @@ def run_pytest(repository, tmp_path):
         environment = os.environ | {
             VARIABLE: offset,
             "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
-            "PYTEST_PLUGINS": "long_cases,tiers",
+            "PYTEST_PLUGINS": "durations,tiers",
             "PYTHONPATH": str(repository / "tests/support"),
         }
         ended = subprocess.run([*command, *arguments], cwd=tmp_path, env=environment, capture_output=True, text=True)
@@ -132,7 +132,7 @@ def test_a_sampled_test_that_names_an_oracle_is_listed_as_a_comparison(repositor
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", [".", "test_examples.py"])
-def test_the_stages_and_the_shards_of_a_release_run_each_case_once(path, run_pytest, repository):
+def test_the_stages_and_the_shards_run_each_case_once(path, run_pytest, repository):
     shard = ["test-full", "SHARD=others"]
     assert f"{VARIABLE}=none" in recipe_of(repository, *shard)
     assert run_pytest("none", path, "-m", markers_of(repository, *shard))[1] == SAMPLED | {"test_long"}
@@ -169,18 +169,27 @@ def test_an_invalid_offset_is_a_usage_error(run_pytest):
 @pytest.mark.parametrize("workers", ["0", "2"])
 def test_a_long_case_is_reported_and_recorded(workers, run_pytest, tmp_path):
     (tmp_path / "test_examples.py").write_text(TIMED_EXAMPLES)
-    ended, _ = run_pytest("0", "-p", "xdist.plugin", "-n", workers, "--long-cases=report")
+    ended, _ = run_pytest("0", "-p", "xdist.plugin", "-n", workers)
     assert ended.returncode == 0
     assert re.findall(r"5\.0 s +(.+)", ended.stdout) == ["test_examples.py::test_long[a b]"]
-    assert read_long_cases(tmp_path) == {}
-    run_pytest("0", "-p", "xdist.plugin", "-n", workers, "--long-cases=record")
-    assert read_long_cases(tmp_path) == {"test_examples.py::test_long[a b]": 5}
+    (tmp_path / RECORD).write_text(format_durations({"test_examples.py::test_gone": 3}))
+    merge_log(tmp_path)
+    assert read_durations(tmp_path / RECORD) == {f"test_examples.py::test_{name}": 5 for name in ("long[a b]", "kept")}
+
+
+@pytest.mark.slow
+def test_a_case_that_has_become_short_leaves_the_record(run_pytest, tmp_path):
+    (tmp_path / "test_examples.py").write_text(TIMED_EXAMPLES)
+    (tmp_path / RECORD).write_text(format_durations({"test_examples.py::test_quick": 3}))
+    run_pytest("0", "-k", "quick")
+    assert merge_log(tmp_path) == {}
 
 
 @pytest.mark.slow
 def test_a_recorded_case_is_in_the_second_tier_at_every_offset(run_pytest, repository, tmp_path):
     (tmp_path / "test_examples.py").write_text(TIMED_EXAMPLES)
-    write_long_cases(tmp_path, {f"test_examples.py::{name}": 5 for name in ("test_long[a b]", "test_kept", "gone")})
+    cases = {f"test_examples.py::{name}": 5 for name in ("test_long[a b]", "test_kept", "gone")}
+    (tmp_path / RECORD).write_text(format_durations(cases))
     assert run_pytest("0", "-m", markers_of(repository, "test"))[1] == {"test_quick", "test_kept"}
     for offset in OFFSETS:
         assert run_pytest(offset, "-m", markers_of(repository, "test-slow"))[1] == {"test_long[a b]"}

@@ -5,7 +5,7 @@ from collections import Counter, defaultdict
 from pathlib import Path
 
 import pytest
-from long_cases import read_long_cases
+from durations import RECORD, read_durations
 from sample_offset import INTERVAL, NONE, VARIABLE, choose_offset, selected_groups
 
 SAMPLED_TESTS = Path("tests/support/sampled_tests.txt")
@@ -40,7 +40,7 @@ def pytest_collection_modifyitems(config, items) -> None:
     _expand_slow_after_first(items)
     _sample(config, items)
     # Demotion comes last, so that a case of the first tier is never sampled.
-    _demote(items, read_long_cases(config.rootpath))
+    _demote(items, read_durations(config.rootpath / RECORD))
 
 
 def _function(item) -> str:

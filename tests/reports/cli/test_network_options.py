@@ -132,4 +132,4 @@ def test_a_suite_sets_options_and_its_baseline_notices_a_lower_one(quorate, writ
     assert "net.late=1" in (tmp_path / "quorate.lock").read_text()
     assert quorate("test", suite).code == Exit.HOLDS
     suite.write_text(entry.replace("= 1 }", "= 0 }"))
-    assert quorate("test", suite).code != Exit.HOLDS
+    assert quorate("test", suite).code == Exit.VACUOUS

@@ -111,8 +111,9 @@ class Exact(Harmless):
 
 
 def test_an_abstract_model_with_such_an_action_is_refused():
-    with pytest.raises(LoadError):
+    with pytest.raises(LoadError) as error:
         check(Exact)
+    assert [diagnostic.code for diagnostic in error.value.diagnostics] == ["Q509"]
 
 
 def test_a_difference_that_the_compiler_misses_is_an_internal_error(monkeypatch):
