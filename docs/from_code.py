@@ -17,7 +17,7 @@ import quorate
 from quorate.analyses.diff.results import Difference
 from quorate.analyses.show.results import StateGraph
 from quorate.codegen.packing.layout import LayoutReport
-from quorate.data import proof_results, results, trace, verdict
+from quorate.data import proof_results, results, search_statistics, trace, verdict
 from quorate.execution.explanation.explain_step import Attempt
 from quorate.execution.explanation.reason import Reason
 from quorate.execution.rerun_outcome import Rerun
@@ -50,6 +50,7 @@ SECTIONS = {
     "Exceptions": _exports("QuorateError LoadError ParameterError UsageError NothingCheckedError InternalError"),
     "Results of checks and proofs": [
         *_dataclasses(results),
+        *_dataclasses(search_statistics),
         *_dataclasses(proof_results),
         quorate.LemmaSearch,
         quorate.SuiteResult,

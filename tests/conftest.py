@@ -204,5 +204,5 @@ def ascending_sets():
 @pytest.fixture
 def slow_python(monkeypatch):
     """Let any time in CPython count as enough for the note Q911."""
-    monkeypatch.setattr("quorate.data.results.MIN_NOTED_SECONDS", 1e-9)
-    monkeypatch.setattr("quorate.data.results.MIN_NOTED_SHARE", 0)
+    monkeypatch.setattr("quorate.data.search_statistics.MIN_NOTED_SECONDS", 1e-9)
+    monkeypatch.setattr("quorate.data.search_statistics.MIN_NOTED_SHARE", 0)

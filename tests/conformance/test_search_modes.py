@@ -16,7 +16,7 @@ from sample_sizes import sample_variants, scaled
 from quorate import check
 from quorate.analyses.disk_search import explore as stored
 from quorate.data.errors import LoadError, ParameterError
-from quorate.data.results import Seconds
+from quorate.data.search_statistics import Seconds
 from quorate.language.loading.finder import find_variants, load_installed_models
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}

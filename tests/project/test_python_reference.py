@@ -9,13 +9,14 @@ import from_code
 import pytest
 
 import quorate
-from quorate.data import proof_results, results, trace, verdict
+from quorate.data import proof_results, results, search_statistics, trace, verdict
 from quorate.host.signatures import signature_of
 
 RESULTS = [
     *(results.CheckResult, results.PropertyResult, results.CannotFail),
     *(proof_results.ProofResult, results.FoundLemma),
-    *(results.States, results.Seconds, results.ActionCoverage, verdict.Proof, verdict.Violated),
+    *(search_statistics.States, search_statistics.Seconds, search_statistics.ActionCoverage),
+    *(verdict.Proof, verdict.Violated),
     *(trace.Trace, trace.Step, trace.StepData, quorate.LemmaSearch),
 ]
 # The rest of `__all__` belongs to the language reference.

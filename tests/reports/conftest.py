@@ -16,7 +16,8 @@ from quorate.data.reasons.coverage_warnings import UncoveredAction
 from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.reasons.unproved import BaseCaseFails, NotInductive, QueryTimedOut
 from quorate.data.reasons.vacuous import NeverReached
-from quorate.data.results import ActionCoverage, Audit, CheckResult, Covered, Growth, PropertyResult, Seconds, States
+from quorate.data.results import CheckResult, PropertyResult
+from quorate.data.search_statistics import ActionCoverage, Audit, Covered, Growth, Seconds, States
 from quorate.data.trace import Fault, StepData, Trace
 from quorate.data.verdict import (
     Cut,

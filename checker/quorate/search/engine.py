@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, ClassVar
 from quorate.codegen.kernel import Kernel
 from quorate.data.covering import Covering
 from quorate.data.errors import Span
-from quorate.data.results import Counted, Covered, Progress, PropertyResult, Symmetry
+from quorate.data.results import Counted, PropertyResult
+from quorate.data.search_statistics import Covered, Progress, Symmetry
 from quorate.host.deadline import Deadline
 from quorate.search.expander import Expander
 from quorate.search.options import SearchOptions

@@ -11,7 +11,7 @@ from quorate.codegen.kernel import Kernel
 from quorate.codegen.packing.buffers import join_words
 from quorate.codegen.packing.codec import decode_at
 from quorate.codegen.packing.layout import occupied_bits
-from quorate.data.results import Growth
+from quorate.data.search_statistics import Growth
 from quorate.language.model import Model
 from quorate.language.transform.generated_steps import step_label, variable_label
 from quorate.language.types import NetworkType, NetworkValue

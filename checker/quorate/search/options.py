@@ -5,7 +5,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from quorate.data.results import Progress, Strategy
+from quorate.data.results import Strategy
+from quorate.data.search_statistics import Progress
 from quorate.host.processes import default_workers
 from quorate.search.limits import Limits
 

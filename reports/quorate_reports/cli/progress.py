@@ -8,7 +8,7 @@ from collections.abc import Callable, Hashable
 from typing import TextIO
 
 from quorate.data.nouns import pluralize
-from quorate.data.results import Progress, ProofNotice, Walks
+from quorate.data.search_statistics import Progress, ProofNotice, Walks
 from quorate.host.console import enable_ansi_escapes
 from quorate_reports.text.wording import format_bytes, format_duration, format_rate, format_walks
 

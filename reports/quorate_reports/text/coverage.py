@@ -4,7 +4,8 @@ import linecache
 from collections.abc import Iterable
 from pathlib import Path
 
-from quorate.data.results import CheckResult, Covered
+from quorate.data.results import CheckResult
+from quorate.data.search_statistics import Covered
 from quorate.language.source.parse_cache import parse_file
 from quorate_reports.text.console import DIM, WARN, TextPage
 from quorate_reports.text.styled import Segment

@@ -18,7 +18,8 @@ from quorate.data.reasons.advice import (
 from quorate.data.reasons.inconclusive import OnlySimulated, UndecidedUnderLoss
 from quorate.data.reasons.size_advice import SizeAdvice, describe_size_advice
 from quorate.data.reasons.vacuous import NothingCanFail
-from quorate.data.results import CheckResult, PropertyResult, Walks, action_labels
+from quorate.data.results import CheckResult, PropertyResult, action_labels
+from quorate.data.search_statistics import Walks
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import (
     NO_LOSS,

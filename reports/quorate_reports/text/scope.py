@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from quorate.data.errors import join_names
 from quorate.data.nouns import pluralize
 from quorate.data.proof_scope import ProofScope
-from quorate.data.results import CheckResult, ReducedSearch
+from quorate.data.results import CheckResult
+from quorate.data.search_statistics import ReducedSearch
 from quorate.data.verdict import Cut, Violated, stopping_actions
 from quorate_reports.text.columns import text_width
 from quorate_reports.text.covering import covering_lines

@@ -27,7 +27,7 @@ from quorate import (
     step_invariant,
 )
 from quorate.codegen.packing.buffers import split_words
-from quorate.data.results import Seconds
+from quorate.data.search_statistics import Seconds
 from quorate.search import batches, compact_set, compacting_search, expander, exploration, visited_set
 from quorate.search.symmetry import reduction
 

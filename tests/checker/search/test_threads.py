@@ -14,7 +14,7 @@ from quorate.codegen import kernel
 from quorate.codegen.kernel import Kernel, build_kernel
 from quorate.codegen.packing.layout import state_layout
 from quorate.data.errors import UsageError
-from quorate.data.results import Seconds
+from quorate.data.search_statistics import Seconds
 from quorate.search import batches, bfs, engine, expander
 from quorate_models.two_phase_commit import TwoPhaseCommit
 

@@ -11,7 +11,7 @@ from quorate import Bool, Message, Network, check, prove
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import DeclarationError, Exit
 from quorate.data.reasons.inconclusive import SendAlwaysPruned
-from quorate.data.results import Progress
+from quorate.data.search_statistics import Progress
 from quorate.language.loading.finder import find_model
 from quorate.language.networks import DEFAULT_QUEUE_CAPACITY
 from quorate_reports.cli.progress import ProgressLine

@@ -4,7 +4,7 @@ import io
 
 import pytest
 
-from quorate.data.results import Progress, ProofNotice
+from quorate.data.search_statistics import Progress, ProofNotice
 from quorate_reports.cli.progress import ERASE_LINE, LIVE_INTERVAL, PLAIN_INTERVAL, ProgressLine, StatusLine
 
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.data.results import ActionCoverage
+from quorate.data.search_statistics import ActionCoverage
 from quorate.data.verdict import Violated
 from quorate_reports.commands.check.notes import untaken_actions_note
 from quorate_reports.text.console import TextPage

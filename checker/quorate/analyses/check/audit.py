@@ -11,7 +11,7 @@ from typing import NoReturn
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import BUG_REPORT_HINT, InternalError
 from quorate.data.property_kinds import state_count
-from quorate.data.results import Audit
+from quorate.data.search_statistics import Audit
 from quorate.execution.conditions import ConditionError, condition_holds
 from quorate.host.deadline import Deadline, DeadlineExceeded
 from quorate.language.model import Model

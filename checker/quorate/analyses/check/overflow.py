@@ -12,7 +12,8 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.inconclusive import Interrupted
 from quorate.data.reasons.size_advice import AcceptCapacity, SizeAdvice
 from quorate.data.reasons.vacuous import NeverReached
-from quorate.data.results import CheckResult, Progress
+from quorate.data.results import CheckResult
+from quorate.data.search_statistics import Progress
 from quorate.data.verdict import Holds, HoldsWithinBounds, Inconclusive, Vacuous, Verdict, Violated
 from quorate.host.interrupt import AbortableStep
 from quorate.language.capacity_bounds import pruning_networks

@@ -12,7 +12,7 @@ from quorate.codegen.coverage import condition_sites, decode_coverage, plan_cove
 from quorate.compiler import ir
 from quorate.compiler.stubs import InterpretedAction
 from quorate.data.errors import Span
-from quorate.data.results import Covered
+from quorate.data.search_statistics import Covered
 from quorate.search.cover.local_search import LocalSearch
 from quorate.search.symmetry.static_check import order_dependent_code
 from quorate.search.verdicts import condition_coverage, coverage_point

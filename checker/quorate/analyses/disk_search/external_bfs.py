@@ -30,7 +30,7 @@ from quorate.analyses.disk_search.tasks import (
 from quorate.codegen.kernel import Kernel
 from quorate.codegen.kernel_abi import TooManyPermutations
 from quorate.data.reasons.inconclusive import LimitReached
-from quorate.data.results import Progress
+from quorate.data.search_statistics import Progress
 from quorate.host.deadline import Deadline
 from quorate.search.batches import combine_counters
 from quorate.search.initial_states import InitialStates

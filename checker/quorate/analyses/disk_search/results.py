@@ -14,7 +14,7 @@ from quorate.analyses.disk_search.task_kernel import ArrayStateSource, TaskConfi
 from quorate.analyses.disk_search.task_runner import TaskRunner
 from quorate.analyses.disk_search.tasks import StateSegment, find_parent
 from quorate.codegen.kernel import Kernel
-from quorate.data.results import Symmetry
+from quorate.data.search_statistics import Symmetry
 from quorate.host.memory import peak_memory
 from quorate.search.batches import ThreadCounters
 from quorate.search.bfs import BreadthFirstSearch

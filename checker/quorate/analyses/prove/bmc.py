@@ -27,7 +27,8 @@ from quorate.data.reasons.inconclusive import (
     StoppedAtViolation,
 )
 from quorate.data.reasons.unproved import DepthBoundReached, NumberMayOverflow, QueryTimedOut, SolverDied
-from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States
+from quorate.data.results import CheckResult, PropertyResult, PropertyResults
+from quorate.data.search_statistics import Seconds, States
 from quorate.data.trace import Trace
 from quorate.data.verdict import Holds, Inconclusive, Proof, Proved, Verdict, Violated, worst_verdict
 from quorate.host.deadline import Deadline

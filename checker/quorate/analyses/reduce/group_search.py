@@ -18,7 +18,8 @@ from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.coverage_warnings import CoverageWarning
 from quorate.data.reasons.inconclusive import Interrupted, LimitReached
 from quorate.data.reasons.symmetry import SymmetryDisabled
-from quorate.data.results import CheckResult, ReducedSearch, Removed, Seconds
+from quorate.data.results import CheckResult
+from quorate.data.search_statistics import ReducedSearch, Removed, Seconds
 from quorate.data.verdict import Inconclusive
 from quorate.host.deadline import MIN_SECONDS, Deadline, DeadlineExceeded
 from quorate.host.interrupt import forbid_abort

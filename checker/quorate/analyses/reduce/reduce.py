@@ -11,7 +11,8 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.lint import hidden_bug_warnings, lint_warnings
 from quorate.data.errors import UsageError, join_names
 from quorate.data.reasons.inconclusive import StoppedAtViolation
-from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, States, Symmetry
+from quorate.data.results import CheckResult, PropertyResult, PropertyResults
+from quorate.data.search_statistics import Seconds, States, Symmetry
 from quorate.data.trace import Trace
 from quorate.data.verdict import Cut, HoldsWithinBounds, Inconclusive, Verdict, Violated, worst_verdict
 from quorate.execution.conditions import ConditionError, violated_constraint

@@ -7,7 +7,7 @@ from quorate.analyses.reduce.cone import Cone, FieldKey, KnownSlices, UnknownTar
 from quorate.analyses.reduce.supported import can_slice
 from quorate.compiler import ir
 from quorate.compiler.ir_walk import map_children
-from quorate.data.results import Removed
+from quorate.data.search_statistics import Removed
 from quorate.language.state import State
 from quorate.language.types import (
     BagType,

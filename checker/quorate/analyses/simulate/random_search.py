@@ -13,7 +13,7 @@ from quorate.codegen.kernel import Kernel
 from quorate.compiler.ir_walk import write_set
 from quorate.compiler.never_enabled import is_disabled_by_constant
 from quorate.data.errors import UsageError
-from quorate.data.results import Progress, Walks
+from quorate.data.search_statistics import Progress, Walks
 from quorate.data.verdict import Inconclusive
 from quorate.host.interrupt import forbid_abort
 from quorate.language.display_hints import hidden_variables

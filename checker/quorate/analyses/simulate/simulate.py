@@ -15,7 +15,8 @@ from quorate.analyses.simulate.shrink import shrink_failure
 from quorate.compiler.build import ModelBuild, as_build
 from quorate.compiler.ir_walk import has_assert
 from quorate.data.reasons.inconclusive import NeedsExhaustiveSearch, OnlySimulated
-from quorate.data.results import CheckResult, PropertyResult, PropertyResults, Seconds, Walks
+from quorate.data.results import CheckResult, PropertyResult, PropertyResults
+from quorate.data.search_statistics import Seconds, Walks
 from quorate.data.verdict import Inconclusive
 from quorate.host.interrupt import stop_signal
 from quorate.language.inspection.scope_limits import instance_scope

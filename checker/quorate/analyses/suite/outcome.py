@@ -11,7 +11,8 @@ from quorate.analyses.suite.step_sequence import SequenceResult
 from quorate.data.errors import Exit, Span, did_you_mean
 from quorate.data.obligations import FailedObligation, Finding
 from quorate.data.proof_results import ProofResult
-from quorate.data.results import CheckResult, Covered, PropertyResult, Walks, action_labels
+from quorate.data.results import CheckResult, PropertyResult, action_labels
+from quorate.data.search_statistics import Covered, Walks
 from quorate.data.trace import TEMPORAL_KINDS, Trace, violation_name
 from quorate.data.verdict import Inconclusive, Vacuous, Verdict, Violated, exit_code, stopping_actions
 from quorate.language.properties.base import violates

@@ -21,7 +21,7 @@ from quorate.analyses.suite.review import SuiteBaselines
 from quorate.analyses.suite.scheduler import likely_failures_first, run_checks, skipped_outcome
 from quorate.analyses.suite.vacuity import find_vacuous_invariants
 from quorate.data.errors import Exit, StoppedError, join_names
-from quorate.data.results import Progress
+from quorate.data.search_statistics import Progress
 from quorate.data.verdict import Inconclusive
 from quorate.host.cache import ResultStore
 from quorate.host.interrupt import AbortableStep, forbid_abort

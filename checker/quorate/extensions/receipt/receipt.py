@@ -19,7 +19,8 @@ from quorate.data.errors import Diagnostic, Exit, InternalError, QuorateError
 from quorate.data.proof_results import ProofResult
 from quorate.data.reasons.coverage_warnings import ConstantVariable
 from quorate.data.reasons.vacuous import NothingCanFail
-from quorate.data.results import ActionCoverage, CheckResult
+from quorate.data.results import CheckResult
+from quorate.data.search_statistics import ActionCoverage
 from quorate.data.trace import TEMPORAL_KINDS, Trace
 from quorate.data.verdict import Inconclusive, Proved, Vacuous, Violated, exit_code, worst_verdict
 from quorate.extensions.receipt.bound_sensitivity import find_hidden_violation

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.size_advice import SizeAdvice
 from quorate.data.reasons.symmetry import advise_on_asymmetry
-from quorate.data.results import Progress, is_slowed_by_python
+from quorate.data.search_statistics import Progress, is_slowed_by_python
 from quorate.host.optional_step import OptionalStep
 from quorate.language.loading.property_selection import select_properties
 from quorate_reports.cli.progress import ProgressLine

@@ -12,7 +12,8 @@ import quorate
 from quorate.data.errors import QuorateError, UsageError
 from quorate.data.nouns import pluralize
 from quorate.data.quantities import parse_bytes, parse_seconds
-from quorate.data.results import CheckResult, Progress
+from quorate.data.results import CheckResult
+from quorate.data.search_statistics import Progress
 from quorate.language.loading.fault_budgets import FaultBudgets, load_with_faults
 from quorate.language.loading.parameter_sweeps import parse_parameters
 from quorate.language.model import Model

@@ -12,7 +12,8 @@ from quorate.analyses.cover.refusals import covering_applies
 from quorate.analyses.suite.config import SUITE_FILENAME
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import Exit, LoadError, ParameterError, UsageError
-from quorate.data.results import CheckResult, ProofNotice, Strategy
+from quorate.data.results import CheckResult, Strategy
+from quorate.data.search_statistics import ProofNotice
 from quorate.host import shell
 from quorate.host.deadline import Deadline
 from quorate.host.processes import UsageMeter

@@ -17,7 +17,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.data.nouns import pluralize
 from quorate.data.obligations import EarlyCounterexample
-from quorate.data.results import Progress, ProofNotice
+from quorate.data.search_statistics import Progress, ProofNotice
 from quorate_reports.cli.progress import NewsFilter, StatusLine, topic_of
 from quorate_reports.commands.suite.table import outcome_mark, outcome_style
 from quorate_reports.commands.suite.text import SuiteTextWriter

@@ -17,7 +17,7 @@ from quorate.analyses.disk_search import results as found_levels
 from quorate.analyses.disk_search import search_directory
 from quorate.analyses.disk_search.task_kernel import code_digest
 from quorate.data.errors import UsageError
-from quorate.data.results import Seconds
+from quorate.data.search_statistics import Seconds
 from quorate.language.loading.finder import find_model
 
 

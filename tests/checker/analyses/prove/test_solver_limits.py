@@ -9,7 +9,7 @@ from quorate.analyses.prove.parameterized.validation.samples import InstanceSamp
 from quorate.analyses.prove.queries import Query
 from quorate.compiler.build import ModelBuild
 from quorate.data.reasons.unproved import PossibleCti, StepLimitReached
-from quorate.data.results import ProofNotice
+from quorate.data.search_statistics import ProofNotice
 
 
 class Lock(Model):

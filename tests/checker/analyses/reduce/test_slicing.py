@@ -30,7 +30,7 @@ from quorate.analyses.reduce.slicing import slice_system
 from quorate.compiler import ir
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import Exit, UsageError
-from quorate.data.results import Removed
+from quorate.data.search_statistics import Removed
 from quorate.language.loading.finder import find_model
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("ascending_sets")]

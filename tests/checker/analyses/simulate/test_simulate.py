@@ -13,7 +13,7 @@ from quorate.analyses.simulate.walks import Walker
 from quorate.codegen.kernel import build_kernel
 from quorate.compiler.compile import compile_model
 from quorate.data.errors import Exit, ParameterError, UsageError
-from quorate.data.results import Seconds
+from quorate.data.search_statistics import Seconds
 from quorate.language.loading.finder import find_model
 
 

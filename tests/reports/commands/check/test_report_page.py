@@ -12,7 +12,7 @@ from quorate.data.errors import Exit
 from quorate.data.reasons.advice import UntakenActions
 from quorate.data.reasons.coverage_warnings import ConstantVariable
 from quorate.data.reasons.inconclusive import StoppedAtViolation
-from quorate.data.results import ActionCoverage
+from quorate.data.search_statistics import ActionCoverage
 from quorate.data.trace import StepData
 from quorate.data.verdict import Inconclusive, Violated
 from quorate.execution.trace_files.trace_file import trace_to_data

@@ -9,7 +9,7 @@ from quorate.analyses.suite.checks import SearchCheck
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.scheduler import run_checks
 from quorate.data.errors import Exit
-from quorate.data.results import Progress
+from quorate.data.search_statistics import Progress
 from quorate_reports.commands.suite.progress import MAX_PASSED_ROWS, SuiteProgressTable
 from quorate_reports.text.console import TextPage
 

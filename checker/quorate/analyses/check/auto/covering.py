@@ -15,7 +15,7 @@ from quorate.analyses.cover.space import CoveredSpace, CoverRun
 from quorate.compiler.build import ModelBuild
 from quorate.data.errors import LoadError, QuorateError, UsageError
 from quorate.data.reasons.inconclusive import MayNotComeToRest
-from quorate.data.results import SideMethod
+from quorate.data.search_statistics import SideMethod
 from quorate.data.verdict import Violated
 from quorate.language.properties.base import Property
 from quorate.search.limits import StopAtLimit

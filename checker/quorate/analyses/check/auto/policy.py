@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING, Any
 from quorate.analyses.check.auto.work import SECOND, CoverMeter, SearchMeter
 from quorate.data.reasons.inconclusive import StoppedAtViolation
 from quorate.data.reasons.size_advice import SizeAdvice
-from quorate.data.results import CheckResult, Progress, PropertyResult
+from quorate.data.results import CheckResult, PropertyResult
+from quorate.data.search_statistics import Progress
 from quorate.data.verdict import Inconclusive, Violated, worst_verdict
 from quorate.search.exploration import SearchRun
 from quorate.search.limits import StopAtLimit, run_until_stopped

@@ -7,7 +7,8 @@ from typing import ClassVar
 
 from quorate.analyses.cover.space import CoverRun
 from quorate.data.reasons.size_advice import SizeAdvice
-from quorate.data.results import CheckResult, Progress, PropertyResult, SideMethod
+from quorate.data.results import CheckResult, PropertyResult
+from quorate.data.search_statistics import Progress, SideMethod
 from quorate.data.verdict import Inconclusive
 from quorate.host.deadline import MIN_SECONDS
 from quorate.search.exploration import Exploration

@@ -10,7 +10,8 @@ from quorate.analyses.check.recheck.budget import CALL_COST, OutOfWork, RecheckB
 from quorate.analyses.check.recheck.sampling import SearchView, StateComparison, disagree
 from quorate.analyses.check.recheck.state_space import LazyStateSpace, NoInitialStates
 from quorate.analyses.check.recheck.violations import SafetyClaims
-from quorate.data.results import CheckResult, Recheck
+from quorate.data.results import CheckResult
+from quorate.data.search_statistics import Recheck
 from quorate.data.trace import LONG_RUN
 from quorate.data.verdict import Holds, HoldsWithinBounds, Violated, stopping_actions
 from quorate.execution.conditions import ConditionError

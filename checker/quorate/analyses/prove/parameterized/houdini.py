@@ -11,7 +11,8 @@ from quorate.analyses.prove.small_instance import smaller_instances
 from quorate.compiler.build import ModelBuild
 from quorate.data.obligations import IncompleteUses
 from quorate.data.reasons.unproved import DependsOnUnproved, OtherStepNotInductive, PossibleCti, StepLimitReached
-from quorate.data.results import ProofNotice, PropertyResult
+from quorate.data.results import PropertyResult
+from quorate.data.search_statistics import ProofNotice
 
 SKIPPED_ANSWER = QueryAnswer("unknown", 0.0, why=OtherStepNotInductive())
 UNSUPPORTED_ANSWER = QueryAnswer("unknown", 0.0, why=DependsOnUnproved())

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from quorate.analyses.suite.new_names import pair_renamings
 from quorate.data.errors import join_names
 from quorate.data.proof_scope import ScopeLimit
-from quorate.data.results import ActionCoverage
+from quorate.data.search_statistics import ActionCoverage
 from quorate.language.fair_loss import default_networks, implicitly_lossy_networks
 from quorate.language.faults.interrupted_steps import InterruptedStep
 from quorate.language.model import Model

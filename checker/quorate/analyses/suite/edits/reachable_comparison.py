@@ -22,7 +22,7 @@ from quorate.compiler.build import ModelBuild
 from quorate.compiler.compile import compile_actions
 from quorate.compiler.fallback import Fallback
 from quorate.data.errors import LoadError, ParameterError, UsageError
-from quorate.data.results import Covered
+from quorate.data.search_statistics import Covered
 from quorate.data.trace import Trace
 from quorate.execution.divergence.lockstep import initial_states
 from quorate.host.deadline import Deadline, DeadlineExceeded
