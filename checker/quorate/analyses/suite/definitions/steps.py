@@ -16,8 +16,9 @@ from typing import Any
 from quorate.analyses.suite.claim import Fingerprinted, StepCode
 from quorate.analyses.suite.definitions.catalog import assertion_name, bound_name
 from quorate.analyses.suite.definitions.inlining import MODEL, CallExpander, PurityTest, is_plain, origin_of
-from quorate.analyses.suite.definitions.meaning import CodeSlice, ModelSource
+from quorate.analyses.suite.definitions.meaning import ModelSource
 from quorate.analyses.suite.definitions.operand_order import OperandSorter
+from quorate.analyses.suite.definitions.source_analysis import CodeSlice
 from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
 from quorate.language.actions import Action, ActionDeclaration, require, within
 from quorate.language.code_analysis.call_graph import is_library_function

@@ -12,7 +12,7 @@ from typing import Any
 
 from quorate.analyses.suite.claim import Fingerprinted
 from quorate.analyses.suite.definitions.catalog import assertion_name, bound_name
-from quorate.analyses.suite.definitions.meaning import CodeSlice
+from quorate.analyses.suite.definitions.source_analysis import CodeSlice
 from quorate.analyses.suite.definitions.syntax import CanonicalSyntax
 from quorate.analyses.suite.definitions.version_7 import ReleasedSource
 from quorate.compiler.source import COMPREHENSIONS, assigned_names

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate.analyses.suite.definitions.meaning import CodeSlice
+from quorate.analyses.suite.definitions.source_analysis import CodeSlice
 from quorate.analyses.suite.edits.function_edits import EditedFunction, SourcePair
 from quorate.analyses.suite.edits.functions import FunctionSource, ModelFunction
 from quorate.data.errors import Span
