@@ -1,13 +1,11 @@
 """The reference semantics, in which CPython executes a model's methods. Every engine is tested against it.
 
 An action that compiles runs on *values*, like compiled code, which gives the same result. Any other runs on plain
-objects (`objects/`).
+objects: see `object_fallback.py`.
 """
 
-import functools
-import importlib
 import itertools
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
@@ -22,7 +20,8 @@ from quorate.language.late_messages import guard_span
 from quorate.language.objects.findings import SharedObjectError
 from quorate.language.placeholders.class_constants import resolve_constant
 from quorate.language.reserved_names import error_at
-from quorate.language.runtime.picks import PickedArguments, agreed_value, all_tapes, run_on_tape
+from quorate.language.runtime.object_fallback import ObjectFallback
+from quorate.language.runtime.picks import PickedArguments, all_tapes
 from quorate.language.runtime.reruns import run_compiled_action
 from quorate.language.runtime.runtime_errors import fault_from_exception, is_beyond_python
 from quorate.language.source.locations import find_declaration
@@ -47,25 +46,17 @@ from quorate.language.types.versions import init_version_counters, live_arg_valu
 if TYPE_CHECKING:
     from random import Random
 
-    from quorate.language.objects.builders import Builder
-    from quorate.language.objects.constants import Constants
 
 Call = Callable[[Action, Any, Mapping[str, Any]], None]
-"""A way to call the method of an action with a view and the arguments."""
+"""A function that calls the method of an action with a view and the arguments."""
 
 
-class Interpreter:
+class Interpreter(ObjectFallback):
     """The interpreter of one model instance, available as `model._interpreter`."""
 
-    runs_beyond_python = 0
-    """The number of steps and conditions that have run on values, because they fail on plain objects."""
-
     def __init__(self, model: Any) -> None:
-        self.model = model
-        self.meta = model._meta
+        super().__init__(model)
         self.variables = self.meta.variables
-        self.object_types: dict[str, Any] = {}
-        """The named types that steps on plain objects have read, as they see them."""
 
     # -- views: copies of the model that are bound to a state, as `self` in an action or `m` in a property
 
@@ -86,28 +77,6 @@ class Interpreter:
     def restart(self, view: Any) -> Any:
         """Return a new view at the start of the same step."""
         return self.begin_step(view._before, view._arguments)
-
-    @functools.cached_property
-    def builders(self) -> dict[str, Builder]:
-        """The builders of plain objects, by variable."""
-        # Imported lazily, like all of `objects/` that runs steps, to keep loading a model fast.
-        from quorate.language.objects.step import variable_builders
-
-        return variable_builders(self.model)
-
-    @functools.cached_property
-    def constants(self) -> Constants:
-        from quorate.language.objects.constants import Constants
-
-        return Constants(self.model)
-
-    def visible_type(self, kind: Type) -> Any:
-        """Return what a method sees in place of a named type."""
-        return kind
-
-    def visible_value(self, kind: Type, value: Any) -> Any:
-        """Return what a method sees in place of a constant of the type `kind`."""
-        return value
 
     def read(self, view: Any, declared: Declaration) -> Any:
         """Return a variable's value or a named type's resolved type. Called by `Declaration.__get__`."""
@@ -308,7 +277,7 @@ class Interpreter:
     def outcomes(
         self, action: Action, arguments: dict[str, Any], state: State
     ) -> Iterable[tuple[dict[str, Any], Transition | None]]:
-        """Return each distinct result of `run_action`, with the arguments that repeat it. Only a pick gives several."""
+        """Return each distinct result of `run_action`, with the arguments that replay it. Only a pick gives several."""
         if not self.may_pick(action):
             return [(arguments, self.run_action(action, arguments, state))]
         distinct: dict[Any, tuple[dict[str, Any], Transition | None]] = {}
@@ -379,7 +348,7 @@ class Interpreter:
         working = self.begin_step(state, arguments)
         step = self._transition(action, working, arguments, None)
         if step is not None and step.fault and is_beyond_python(step.fault) and self.runs_on_objects(action):
-            # Python gives the step no meaning, but the language may.
+            # The step fails on plain objects, but may be defined on values.
             on_values = self.run_on_values(action, arguments, state)
             if on_values is None or on_values.fault is None:
                 self.runs_beyond_python += 1
@@ -446,83 +415,6 @@ class Interpreter:
         vars(view)["_before_send"] = self.meta.late_bound.prune
         (call or self.call)(action, view, arguments)
         self.meta.late_bound.prune()
-
-    def call(
-        self, action: Action, view: Any, arguments: Mapping[str, Any], body: Callable[..., Any] | None = None
-    ) -> None:
-        """Call an action's method, or another `body` in its place, on values or on plain objects."""
-        if not self.runs_on_objects(action):
-            (body or action.body)(view, **arguments)
-            return
-        from quorate.language.objects.interpreted import run_step
-
-        run_step(action, self.on_tape(action, arguments, body), view, arguments)
-
-    def call_on_values(self, action: Action, view: Any, arguments: Mapping[str, Any]) -> None:
-        self.on_tape(action, arguments)(view, **arguments)
-
-    def on_tape(
-        self, action: Action, arguments: Mapping[str, Any], body: Callable[..., Any] | None = None
-    ) -> Callable[..., Any]:
-        """Return an action's method, or `body`, as a function that makes the picks which the arguments select."""
-        body = body or action.body
-        if not self.may_pick(action):
-            return body
-        self.prepare_picks(action.body)
-        return functools.partial(run_on_tape, arguments.tape if isinstance(arguments, PickedArguments) else None, body)
-
-    def may_pick(self, action: Action) -> bool:
-        """Return True if an action does not compile, so that its result may depend on the order of a set."""
-        # A subclass may run a compiled action on objects, but that has no picks.
-        return Interpreter.runs_on_objects(self, action)
-
-    def prepare_picks(self, function: Callable[..., Any]) -> None:
-        prepared = self.model._object_findings.prepared_for_picks
-        if function not in prepared:
-            from quorate.language.runtime.runtime_checks import prepare_picks
-
-            prepare_picks(function, type(self.model))
-            prepared.add(function)
-
-    def prepare_steps(self) -> None:
-        """Do now the compilation and the imports that the first step of each action would cause."""
-        if list(filter(self.runs_on_objects, self.meta.actions)):
-            for module in ("constants", "interpreted"):
-                importlib.import_module(f"quorate.language.objects.{module}")
-
-    def runs_on_objects(self, action: Action) -> bool:
-        """Return True if an action does not compile. A search has found that out already, but a script may not have."""
-        known = self.model._object_findings.on_objects
-        if action.name not in known:
-            known[action.name] = not type(self.model)._is_compiled(self.model, action)
-        return bool(known[action.name])
-
-    def holds(self, condition: Callable[..., Any], *views: Any) -> bool:
-        """Evaluate a condition on views from `at`. It runs on plain objects if the compiler has refused it."""
-        if getattr(condition, "predicate", condition) not in self.model._object_findings.conditions_on_objects:
-            return bool(condition(*views))
-        return self.holds_on_objects(condition, views)
-
-    def holds_on_objects(self, condition: Callable[..., Any], views: Sequence[Any]) -> bool:
-        predicate = getattr(condition, "predicate", condition)
-        if predicate in self.model._object_findings.conditions_on_objects:
-            self.prepare_picks(predicate)
-            return agreed_value(predicate.__name__, functools.partial(self._evaluate_once, condition, views))
-        return self._evaluate_once(condition, views)
-
-    def _evaluate_once(self, condition: Callable[..., Any], views: Sequence[Any]) -> bool:
-        try:
-            return self.evaluate_condition(condition, views)
-        except (TypeError, AttributeError, ModelFault) as error:
-            if not is_beyond_python(fault_from_exception(error, "", {})):
-                raise
-        self.runs_beyond_python += 1
-        return bool(condition(*views))
-
-    def evaluate_condition(self, condition: Callable[..., Any], views: Sequence[Any]) -> bool:
-        from quorate.language.objects.interpreted import evaluate_condition
-
-        return evaluate_condition(condition, views)
 
     def arguments_data(self, action: Action, arguments: Mapping[str, Any]) -> dict[str, Any]:
         """Convert the arguments of a step to JSON-compatible data."""
