@@ -5,12 +5,12 @@ from collections.abc import Callable
 from pathlib import Path
 
 from quorate.codegen.coverage import CoveragePlan, plan_coverage
-from quorate.codegen.entry_points import StateScanEmitter
 from quorate.codegen.kernel_abi import Job
 from quorate.codegen.llvm.jit import CompiledModule, compile_module
 from quorate.codegen.llvm.module import I1, I8, I64, POINTER, Module
 from quorate.codegen.packing.layout import StateLayout, state_layout
 from quorate.codegen.property_memo import MEMO_INDEX_BITS, PropertyMemo
+from quorate.codegen.state_scans import StateScanEmitter
 from quorate.codegen.units import SystemSource
 from quorate.compiler import ir
 

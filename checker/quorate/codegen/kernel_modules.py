@@ -5,10 +5,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
+from quorate.codegen.action_steps import ActionEmitter
 from quorate.codegen.block_expansion import emit_expand, update_orbit_size
 from quorate.codegen.constraints import DROPPED_CHECK, DROPPED_CHECK_PARAMETERS, emit_dropped_check
 from quorate.codegen.coverage import CoveragePlan, plan_coverage
-from quorate.codegen.entry_points import ActionEmitter, PropertyCheckEmitter
 from quorate.codegen.guard_hoisting import schedule_guards
 from quorate.codegen.guard_prefilter import GuardPrefilter, emit_prefilters, find_prefilter
 from quorate.codegen.llvm.builder import LLVMBuilder
@@ -16,6 +16,7 @@ from quorate.codegen.llvm.jit import ModuleSource
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import I64, POINTER, VOID, Function, Module, Value
 from quorate.codegen.packing.layout import state_layout
+from quorate.codegen.state_scans import PropertyCheckEmitter
 from quorate.codegen.step_invariants import (
     STEP_CHECK,
     STEP_CHECK_PARAMETERS,

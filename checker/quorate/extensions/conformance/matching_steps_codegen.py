@@ -11,8 +11,8 @@ import struct
 from dataclasses import replace
 from pathlib import Path
 
+from quorate.codegen.action_steps import ActionEmitter
 from quorate.codegen.coverage import CoveragePlan
-from quorate.codegen.entry_points import ActionEmitter
 from quorate.codegen.kernel import ADDRESS
 from quorate.codegen.kernel_abi import Job
 from quorate.codegen.llvm.jit import CompiledModule, ModuleSource, compile_module

@@ -5,13 +5,13 @@ from collections.abc import Callable
 from pathlib import Path
 
 from quorate.codegen.coverage import CoveragePlan
-from quorate.codegen.entry_points import StateScanEmitter
 from quorate.codegen.kernel_abi import Job
 from quorate.codegen.llvm.jit import ModuleSource, compile_module
 from quorate.codegen.llvm.lookup_tables import emit_module_init
 from quorate.codegen.llvm.module import I8, I64, POINTER, Module, Value, i64
 from quorate.codegen.loops import nested_loops
 from quorate.codegen.packing.layout import StateLayout, state_layout
+from quorate.codegen.state_scans import StateScanEmitter
 from quorate.compiler import ir
 
 EVALUATION_FAILED = 2
