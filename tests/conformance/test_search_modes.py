@@ -50,7 +50,7 @@ def compare(worker, monkeypatch, tmp_path_factory):
     limits the depth to what `most` states reach."""
 
     # A search on disk stores the transient states of a `late=` bound, which changes the meaning of a depth.
-    monkeypatch.setattr("quorate.analyses.check.check._has_transient_states", lambda *_: False)
+    monkeypatch.setattr("quorate.analyses.check.pipeline._has_transient_states", lambda *_: False)
 
     def all_ways(model, *, keep_going, most):
         names = [prop.name for prop in model._meta.model_properties() if not prop.is_temporal]

@@ -1,4 +1,4 @@
-"""The choice of a strategy for a check, and its conflicts with other options."""
+"""The choice of a strategy for a check, and the conflicts between its options."""
 
 import sys
 from collections.abc import Sequence
@@ -7,10 +7,11 @@ from typing import TYPE_CHECKING, get_args
 from quorate.data.errors import UsageError, join_names
 from quorate.data.results import Strategy
 from quorate.extension_table import BACK_ENDS
-from quorate.language.loading.property_selection import select_properties
+from quorate.language.loading.property_selection import non_temporal_properties, select_properties
 
 if TYPE_CHECKING:
     from quorate.compiler.build import ModelBuild
+    from quorate.language.properties.base import Property
     from quorate.search.options import SearchOptions
 
 
@@ -49,3 +50,20 @@ def validate_strategy(
 
         validate_cover_options(options, reduce=reduce, along=along)
         validate_cover_model(build, select_properties(build.model, properties))
+
+
+def validate_store_options(options: SearchOptions, properties: Sequence[Property]) -> None:
+    """Raise UsageError if `store` is required but missing, or is combined with an audit or a temporal property."""
+    if options.store is None:
+        if options.resume or options.executor is not None:
+            raise UsageError("a resumed or distributed search needs a folder", hint="add --store FOLDER")
+        return
+    if options.audit:
+        raise UsageError("--audit works only with an in-memory search", hint="leave out --store or --audit")
+    temporal = [prop.name for prop in properties if prop.is_temporal]
+    if temporal:
+        only_flags = " ".join(f"--only {prop.name}" for prop in non_temporal_properties(properties))
+        raise UsageError(
+            f"{join_names(temporal)}: temporal properties can be checked only in memory",
+            hint=f"with --store, use {only_flags}" if only_flags else "leave out --store",
+        )
