@@ -16,7 +16,7 @@ from sample_sizes import sample_variants, scaled
 from quorate import check
 from quorate.analyses.disk_search import explore as stored
 from quorate.data.errors import LoadError, ParameterError
-from quorate.data.results import Seconds
+from quorate.data.search_statistics import Seconds
 from quorate.language.loading.finder import find_variants, load_installed_models
 
 SETTINGS = {"deadline": None, "suppress_health_check": list(HealthCheck)}
@@ -50,7 +50,7 @@ def compare(worker, monkeypatch, tmp_path_factory):
     limits the depth to what `most` states reach."""
 
     # A search on disk stores the transient states of a `late=` bound, which changes the meaning of a depth.
-    monkeypatch.setattr("quorate.analyses.check.check._has_transient_states", lambda *_: False)
+    monkeypatch.setattr("quorate.analyses.check.pipeline._has_transient_states", lambda *_: False)
 
     def all_ways(model, *, keep_going, most):
         names = [prop.name for prop in model._meta.model_properties() if not prop.is_temporal]
