@@ -7,11 +7,13 @@ import sys
 from collections.abc import Callable
 from contextlib import redirect_stdout
 from contextvars import ContextVar
+from types import GeneratorType
 from typing import Any
 
 from quorate.host.interrupt import abort_if_overdue
 
 TICKS_PER_POLL = 256
+MAX_UNPOLLED_RANGE = 10_000
 OPTIONAL_POLLS = 1_000
 """The `StepBudget` of one run of a step or a condition."""
 
@@ -26,6 +28,14 @@ def tick[T](value: T) -> T:
     if not next(_TICKS):
         STEP_POLL.get()()
     return value
+
+
+def polled(value: Any) -> Any:
+    """Return an iterator that polls in place of a long range or a native iterator, and any other value unchanged."""
+    # A generator runs instrumented code, which polls by itself.
+    is_native_iterator = hasattr(type(value), "__next__") and type(value) is not GeneratorType
+    is_long = bool(value[MAX_UNPOLLED_RANGE:]) if type(value) is range else is_native_iterator
+    return map(tick, value) if is_long else value
 
 
 class _StepOverrun(BaseException):

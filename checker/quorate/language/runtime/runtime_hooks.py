@@ -1,18 +1,23 @@
-"""The functions that instrumented code calls. `references.py`, `runtime_checks.py` and `set_sources.py` insert them."""
+"""The *hooks*: the functions that instrumented code calls, so that a step in CPython means what it would compile to.
 
-import enum
+`references.py`, `runtime_checks.py` and `set_sources.py` insert the calls. An import `x as x` re-exports a hook.
+
+A *pick* is a choice that Python would leave to the hash seed, such as the next element of a set. The search runs the
+step again for each outcome. The hooks turn such choices into picks, poll the time limit and Ctrl-C (`tick`, `polled`),
+and give the values of the state the classes of the Python objects that they stand for.
+"""
+
 import functools
 import itertools
 import math
 import operator
 import string
 from collections import Counter, UserString, defaultdict, deque
-from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, MappingView, Set, ValuesView
+from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, MappingView, Set, ValuesView
 from itertools import combinations, combinations_with_replacement, permutations, product
 from types import (
     BuiltinFunctionType,
     FunctionType,
-    GeneratorType,
     GenericAlias,
     MethodDescriptorType,
     MethodType,
@@ -23,19 +28,25 @@ from types import (
 )
 from typing import Any, NewType
 
-from quorate.host.step_polling import tick
+from quorate.host.step_polling import polled, tick
 from quorate.language.objects import containers
 from quorate.language.objects.builders import Entries
-from quorate.language.objects.constant_sets import ATOM_CLASSES, with_picking_sets
 from quorate.language.objects.constant_sets import constant as constant
 from quorate.language.objects.constant_sets import created as created
+from quorate.language.objects.constant_sets import with_picking_sets
 from quorate.language.objects.declared_types import object_type
 from quorate.language.objects.lazy_objects import KEY_METHODS, build_parts
-from quorate.language.objects.python_sets import AnyOrderSet, PickingSet, as_picking, picking_class
+from quorate.language.objects.python_sets import PickingSet, as_picking, picking_class
 from quorate.language.objects.sharing import ACTIVE_HISTORY
 from quorate.language.objects.sharing import before_write as before_write
 from quorate.language.placeholders import values
-from quorate.language.python_types import enum_classes
+from quorate.language.runtime.mistake_hooks import claim as claim
+from quorate.language.runtime.mistake_hooks import condition as condition
+from quorate.language.runtime.mistake_hooks import contained as contained
+from quorate.language.runtime.mistake_hooks import equal as equal
+from quorate.language.runtime.mistake_hooks import identical as identical
+from quorate.language.runtime.mistake_hooks import quantify_claims
+from quorate.language.runtime.mistake_hooks import subject as subject
 from quorate.language.runtime.picks import ACTIVE_RUN, PickRun
 from quorate.language.runtime.reflection import call_reflective, is_raw_lookup, is_reflective, reject_attribute_fields
 from quorate.language.runtime.set_order import (
@@ -50,7 +61,7 @@ from quorate.language.runtime.set_order import (
 from quorate.language.runtime.set_order import comparands as comparands
 from quorate.language.runtime.set_order import quantify as quantify
 from quorate.language.runtime.set_order import set_elements as set_elements
-from quorate.language.type_forms.aliases import running_model, running_state
+from quorate.language.type_forms.aliases import running_state
 from quorate.language.types import Compound, ModelFault, NodeValue, RecordValue, SeqValue, SetValue
 from quorate.language.types.networks import ComparableNetwork
 from quorate.language.types.python_classes import (
@@ -65,7 +76,6 @@ from quorate.language.types.record_objects import RecordObject
 from quorate.language.types.records import RecordProxyMeta, as_pattern_class
 from quorate.language.types.unordered import Comprehension, members
 from quorate.language.types.unordered import without_picks as without_picks
-from quorate.language.types.value_kinds import kind_of
 
 read_constant = functools.partial(values.read_constant, finish=with_picking_sets)
 MAX_ITERATIONS = 10_000
@@ -105,24 +115,18 @@ def count_iteration(count: int) -> int:
 
 
 def iterable(source: Any, select: Comprehension | None = None) -> Any:
-    """Return what a loop iterates over in place of `source`: a set in the order that the tape selects, and an
+    """Return what a loop iterates over in place of `source`: a set in an order that is picked, and an
     iteration that can be stopped. `select` applies the filter of the loop."""
     if is_unordered(tick(source)):
         return in_any_order(source, select)
-    return _limited(source, -len(source)) if isinstance(source, list) else _polled(source)
+    # A list that grows in its own loop may be endless. Only the added items count toward the limit.
+    return _limited(source, -len(source)) if isinstance(source, list) else polled(source)
 
 
 def _limited(items: Iterable[Any], count: int) -> Iterator[Any]:
     for item in items:
         count = count_iteration(count)
         yield item
-
-
-def _polled(value: Any) -> Any:
-    # A generator runs instrumented code, which polls by itself.
-    is_native_iterator = hasattr(type(value), "__next__") and type(value) is not GeneratorType
-    is_long = bool(value[MAX_ITERATIONS:]) if type(value) is range else is_native_iterator
-    return map(tick, value) if is_long else value
 
 
 # -- calls
@@ -145,16 +149,19 @@ def callee(function: Any) -> Any:
     their order, and that it sees each value of the state as the Python object that it stands for."""
     function = constant(tick(function))
     kind = type(function)
-    # The frequent kinds of function skip the tests that cannot apply to them.
+    # `_substitute` decides the general case. The frequent kinds of function skip its tests that cannot apply to them.
     if kind is FunctionType or kind is MethodType:
         owner = before_write(function.__self__) if kind is MethodType else None
         is_looping = getattr(function, "__module__", None) in LOOPING_MODULES
         if not is_looping and not _has_hooked_methods(owner) and not is_raw_lookup(function):
+            # This is typically a helper of the model, whose own body is instrumented.
             return function
     if kind is type or (kind is BuiltinFunctionType and type(function.__self__) is ModuleType):
         return _cached_substitute(function)
     if (kind is MethodType or kind is BuiltinFunctionType) and not is_raw_lookup(function):
+        # A bound method is none of the particular functions that `_substitute` tests for.
         return _method_or_function(function)
+    # A record type builds a value of the state, which holds no Python set.
     return function if issubclass(kind, RecordProxyMeta) else _substitute(function)
 
 
@@ -164,11 +171,14 @@ def _has_hooked_methods(owner: Any) -> bool:
 
 
 def _substitute(function: Any) -> Any:
+    """Return the result of `callee` for any callable. The first case that matches applies."""
     if function is any or function is all:
-        return functools.partial(_test_elements, function)
+        # These test each element for truth, which may be a mistake.
+        return functools.partial(quantify_claims, function)
     if type(function) in (CmpKey, NewType):
+        # Both only wrap or return their argument. The `==` of a CmpKey would raise in the tests with `in` below.
         return function
-    # An indirect call gets the treatment of the direct call that it stands for.
+    # Three indirect calls are treated as the direct ones: `partial(f, x)()`, `set.pop(group)` and `set[int]()`.
     if type(function) is functools.partial:
         return functools.partial(callee(function.func), *function.args, **function.keywords)
     if isinstance(function, MethodDescriptorType | WrapperDescriptorType) and not is_reflective(function):
@@ -176,23 +186,30 @@ def _substitute(function: Any) -> Any:
     if isinstance(function, GenericAlias):
         return callee(function.__origin__)
     if function in ENDLESS_ITERATORS:
+        # A step must end, so the items count toward MAX_ITERATIONS.
         return lambda *arguments, **keywords: _limited(_call_looping(function, *arguments, **keywords), 0)
     if function in LONG_ITERATORS:
         # Any native code may consume the result, such as `in` or a method of a set.
-        return lambda *arguments, **keywords: _polled(_call_looping(function, *arguments, **keywords))
+        return lambda *arguments, **keywords: polled(_call_looping(function, *arguments, **keywords))
     if function is set or function is frozenset:
-        return lambda *sources: created(function(*map(_polled, map(members, sources))))
+        # The new set picks its own order, so reading the source needs no pick.
+        return lambda *sources: created(function(*map(polled, map(members, sources))))
     if isinstance(function, type) and issubclass(function, set | frozenset):
+        # An instance of the user's subclass must pick its order too.
         return function if issubclass(function, PickingSet) else picking_class(function)
     if is_data_class(function):
         # The default of a field may be a set.
         return lambda *arguments, **keywords: with_picking_sets(function(*arguments, **keywords))
     if function is reversed:
+        # A view of a dict is reversible, but the abstract views that other mappings return are not.
         return lambda items: reversed(list(items) if isinstance(items, KeysView | ValuesView | ItemsView) else items)
     if function is operator.iadd or function is operator.iconcat:
+        # These mean `+=`, whose right side needs `in_place_operand`.
         return _add_in_place
     if is_reflective(function):
+        # An attribute that only a string names would escape the analyses of the source.
         return lambda *arguments: constant(call_reflective(function, *arguments))
+    # These two would expose Quorate's own classes in place of the Python classes that they stand for.
     if function is type:
         return _type_of
     if function is isinstance:
@@ -205,26 +222,32 @@ _cached_substitute = functools.lru_cache(CACHED_CLASSES)(_substitute)
 
 
 def _method_or_function(function: Any) -> Any:
+    """Return the substitute that the owner, the name or the module of a function calls for."""
     owner = before_write(getattr(function, "__self__", None))
     name = getattr(function, "__name__", None)
     is_native = isinstance(function, (BuiltinFunctionType, MethodWrapperType))
     if is_native and name not in KEY_METHODS:
-        # This may be `dict.get(entries, key)`, which bypasses the subclass.
+        # This may be `dict.get(entries, key)`, which bypasses the subclass that builds a dict's values on first use.
         build_parts(owner)
     if isinstance(owner, set) and name == "pop":
+        # The element that is removed is a pick.
         return functools.partial(pop, owner)
     if isinstance(owner, PickingSet) and is_native and name in ("__iter__", "__repr__"):
         # This is `set.__iter__(group)`, which bypasses the subclass.
         return functools.partial(getattr(PickingSet, name), owner)
     if isinstance(owner, MappingView) and name == "isdisjoint":
+        # The result does not depend on the order of `other`, so it needs no pick.
         return lambda other: function(members(other))
     if isinstance(owner, Set):
-        return lambda *arguments, **keywords: created(function(*map(_polled, before_change(arguments)), **keywords))
+        # The method may change the set, consume a long iterator, or return a new set.
+        return lambda *arguments, **keywords: created(function(*map(polled, before_change(arguments)), **keywords))
+    # Like `getattr`, a format string such as "{0.votes}" names an attribute that the source does not show.
     if isinstance(owner, string.Formatter):
         raise ModelFault("type", "Quorate cannot follow string.Formatter: write an f-string")
     if isinstance(owner, str | UserString) and name in ("format", "format_map"):
         reject_attribute_fields(str(owner))
     if isinstance(owner, ComparableNetwork) and name == "of" and is_unordered(owner):
+        # The order is picked only among the messages of this kind, and only as they are consumed.
         return lambda kind: UnorderedMessages(without_picks(function, kind))
     if (
         id(function) in _LOOPING_IDS
@@ -232,6 +255,7 @@ def _method_or_function(function: Any) -> Any:
         or (is_native and name in LOOPING_METHODS)
     ):
         return functools.partial(_call_looping, function)
+    # Native code is not instrumented, and may return a new set.
     return (lambda *arguments, **keywords: created(function(*arguments, **keywords))) if is_native else function
 
 
@@ -241,21 +265,23 @@ def _add_in_place(left: Any, right: Any, /) -> Any:
 
 
 def _call_looping(function: Callable[..., Any], /, *arguments: Any, **keywords: Any) -> Any:
+    """Call a library function that iterates over its arguments or calls them, which no hook inside it would see."""
     if callable(key := keywords.get("key")):
         key = keywords["key"] = callee(key)
     if function in (min, max) and len(arguments) > 1:
         # `max(a, b)` returns one of its arguments instead of iterating over them.
         return function(*arguments, **keywords)
     if len(arguments) == 1:
+        # These functions need fewer picks than a loop: the order matters only among ties, or not at all.
         [source] = arguments
         if function in (min, max) and key and (run := ACTIVE_RUN.get()) is not None:
-            return pick_extremum(run, function, _polled(ranked(source)), **keywords)
+            return pick_extremum(run, function, polled(ranked(source)), **keywords)
         if function in (min, max, sorted) and is_unordered(source):
             return function(set_comparands(source, key), **keywords)
         if function in (sum, math.fsum, math.prod) and not keywords:
-            return function(_polled(ascending(source)))
+            return function(polled(ascending(source)))
     # An argument may be called, as in `map(set, groups)`. A set of code that compiles gets the ascending order.
-    passed = [callee(item) if callable(item) else _polled(as_picking(item)) for item in map(before_write, arguments)]
+    passed = [callee(item) if callable(item) else polled(as_picking(item)) for item in map(before_write, arguments)]
     return created(function(*passed, **keywords))
 
 
@@ -290,7 +316,7 @@ def in_place_operand(target: Any, operand: Any) -> Any:
         # The view would iterate over the set, although the result does not depend on its order.
         return set(members(operand))
     if isinstance(target, list | deque):
-        return list(operand) if isinstance(operand, SeqValue) else _polled(operand)
+        return list(operand) if isinstance(operand, SeqValue) else polled(operand)
     return operand.copy() if isinstance(target, set) and isinstance(operand, SetValue) else operand
 
 
@@ -354,115 +380,3 @@ def _is_instance(value: Any, classes: Any, /) -> bool:
 
 def _collection_class_fault() -> ModelFault:
     return ModelFault("type", "a collection in the state has no Python class: test for Sequence, Set or Mapping")
-
-
-# -- mistakes that the compiler reports in the code that it can read
-
-
-def _test_elements(quantifier: Callable[[Any], bool], items: Any, /) -> bool:
-    if type(items) is not GeneratorType and isinstance(items, Mapping | ItemsView):
-        raise ModelFault("type", f"{quantifier.__name__} over a map tests its keys: write .values()")
-    return quantifier(map(claim, _polled(ascending(items))))
-
-
-def condition(value: Any) -> Any:
-    """Return a value that is tested for truth. Raise ModelFault for one that is true regardless of the state."""
-    if type(value) in ATOM_CLASSES:
-        return value
-    if isinstance(value, FunctionType | MethodType):
-        raise ModelFault("type", f"{value.__name__} is a function, so it is always true: call it")
-    if isinstance(value, Iterator):
-        raise ModelFault("type", "an iterator is always true: pass it to any, all or list")
-    if type(value) is tuple and value and type(value[0]) is bool and set(map(type, value)) <= {bool, str}:
-        raise ModelFault("type", "a tuple is always true: test the condition alone, or join several with `and`")
-    return value
-
-
-def claim(value: Any) -> Any:
-    """Like `condition`, for a value that must be true. Only a branch or a loop may test a message or a work list."""
-    if type(value) is bool:
-        return value
-    if type(value) is str and value:
-        raise ModelFault("type", f"the string {value!r} is always true: use a boolean")
-    if type(value) in (list, set, AnyOrderSet) and set(map(type, members(value))) == {bool}:
-        raise ModelFault("type", "a collection of booleans is true even if they are false: pass it to all, any or len")
-    return condition(value)
-
-
-def equal(left: Any, right: Any) -> Any:
-    """Evaluate `left == right`. Raise ModelFault if the values are of kinds that are never equal."""
-    if type(left) is type(right) is not tuple and (type(left) is not NodeValue or left._type is right._type):
-        return left == right
-    if _are_unrelated(left, right):
-        has_iterator = isinstance(left, Iterator) or isinstance(right, Iterator)
-        advice = "pass the iterator to set or list first" if has_iterator else "they are never equal"
-        raise ModelFault("type", f"cannot compare {kind_of(left)} with {kind_of(right)}: {advice}")
-    if {type(left), type(right)} == {list, tuple}:
-        raise ModelFault("type", "a list never equals a tuple in Python")
-    for member, text in (left, right), (right, left):
-        if isinstance(member, enum.StrEnum) and type(text) is str and _is_misspelled(text, type(member)):
-            raise ModelFault("type", f"{type(member).__name__} has no value {text!r}")
-    if type(left) is type(right) is tuple and len(left) == len(right):
-        # As in Python, the first difference ends the comparison.
-        return all(map(equal, left, right))
-    # A `Seq` or a `Bag` would answer False without deferring to the network.
-    return right == left if isinstance(right, ComparableNetwork) else left == right
-
-
-def _is_misspelled(text: str, kind: Any) -> bool:
-    if text in list(kind):
-        return False
-    # Until the step ends, a field keeps the member of another Literal that was assigned to it.
-    model = running_model()
-    others = [] if model is None else _enum_members(model.__class__)
-    return not any(text in members and not members.isdisjoint(kind) for members in others)
-
-
-@functools.lru_cache(maxsize=64)
-def _enum_members(model: Any) -> list[set[Any]]:
-    return [set(kind) for kind in enum_classes(model)]  # type: ignore[call-overload]
-
-
-def subject(value: Any, *patterns: Any) -> Any:
-    """Return the subject of a `match`. Raise ModelFault if it is of a kind that no value of its `patterns` has."""
-    if all(_are_unrelated(value, pattern) for pattern in patterns):
-        equal(value, patterns[0])
-    for pattern in patterns:
-        if isinstance(value, enum.StrEnum) and type(pattern) is str:
-            equal(value, pattern)
-    return value
-
-
-def contained(item: Any, container: Any) -> bool:
-    """Evaluate `item in container`. Raise ModelFault if no element is of the item's kind."""
-    if isinstance(item, enum.StrEnum) and type(container) in (tuple, list, set, AnyOrderSet):
-        # Any of the strings may be misspelled.
-        for text in sorted(element for element in members(container) if type(element) is str):
-            equal(item, text)
-    if operator.contains(container if type(container) is range else _polled(container), item):
-        return True
-    is_collection = isinstance(container, (set, list, tuple, Set, Mapping, SeqValue))
-    if is_collection and len(container) and all(_are_unrelated(item, element) for element in members(container)):
-        elements = kind_of(next(iter(ascending(container))))
-        raise ModelFault("type", f"{kind_of(item)} is never in a collection whose elements are each {elements}")
-    return False
-
-
-def identical(left: Any, right: Any) -> bool:
-    """Evaluate `left is right`. Two values that were read from the state are never the same Python object."""
-    if right is None:
-        return left is None
-    if not isinstance(left, Compound | NodeValue) or not isinstance(right, Compound | NodeValue):
-        if isinstance(left, enum.Enum) or isinstance(right, enum.Enum):
-            equal(left, right)
-        return left is right
-    if not is_mutable_class(left.__class__) or not isinstance(left, Compound) or not isinstance(right, Compound):
-        raise ModelFault("type", "`is` cannot compare these values: write ==")
-    if left._place is None or right._place is None:
-        return left is right
-    return left._place.follow().is_same(right._place.follow())
-
-
-def _are_unrelated(left: Any, right: Any) -> bool:
-    kinds = kind_of(left), kind_of(right)
-    return None not in kinds and kinds[0] != kinds[1]
