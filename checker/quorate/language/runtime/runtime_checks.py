@@ -2,6 +2,10 @@
 
 The result of a step must not depend on the hash seed, a step must end, and a comparison that can never be true is a
 mistake. The compiler establishes all this before a search. Here `runtime_hooks` does it while the code runs.
+
+A *pick* is a choice of the next element of a set, and the search runs the step again for each outcome. Three passes
+insert the calls of the hooks. `_PickSources` only saves runs, by avoiding the picks that cannot matter.
+`_RuntimeChecks` hooks loops, calls, tests and writes. `SetSources` makes each Python set pick its order.
 """
 
 import ast
@@ -35,7 +39,9 @@ READ_ONLY_CALLS = {
     *("chain", "combinations", "from_iterable", "permutations", "product", "reversed"),
     *("copy", "difference", "intersection", "union"),
 }
+"""The names of the functions and methods that change none of their arguments."""
 UNORDERED_CONSUMERS = ("all", "any", "frozenset", "len", "max", "min", "set", "sorted", "sum")
+"""The functions whose result depends on the order of their items only through ties or errors, if at all."""
 Items = ast.GeneratorExp | ast.ListComp | ast.SetComp
 
 
@@ -57,6 +63,7 @@ def prepare_picks(root: Any, model: Any) -> None:
 
 
 def _is_pick_syntax(node: ast.AST) -> bool:
+    """Return True for code that may select one element by its position: `next`, `pop`, or a tie under `key=`."""
     match node:
         case ast.Name("next") | ast.Attribute(_, "next" | "pop" | "__next__") | ast.keyword("key"):
             return True
@@ -73,15 +80,16 @@ class _PickSources(ast.NodeTransformer):
     def visit_Call(self, node: ast.Call) -> ast.AST:
         match node:
             case ast.Call(ast.Name(name), [ast.GeneratorExp() | ast.ListComp() as items], options):
-                is_reading = self._is_builtin(name) and self._only_reads([items])
+                is_pure = self._is_builtin(name) and self._only_reads([items])
             case _:
                 return self.generic_visit(node)
         keywords = {option.arg for option in options}
-        if name in ("min", "max") and "key" in keywords and is_reading:
+        if name in ("min", "max") and "key" in keywords and is_pure:
+            # Only the elements that tie for the best key need a pick.
             first = items.generators[0]
             first.iter = call_hook("ranked", first.iter, first.iter)
             node.args = [ast.copy_location(ast.GeneratorExp(items.elt, items.generators), items)]
-        elif is_reading and name in UNORDERED_CONSUMERS and keywords <= {"default", "reverse"}:
+        elif is_pure and name in UNORDERED_CONSUMERS and keywords <= {"default", "reverse"}:
             self._visit_parts(items)
             node.keywords = list(map(self.visit, options))
             return _for_unordered_consumer(node, name, items)
@@ -91,6 +99,7 @@ class _PickSources(ast.NodeTransformer):
         if not self._only_reads([node]):
             return self.generic_visit(node)
         self._visit_parts(node)
+        # The result is `{*set_elements(...)}`, which picks only if equal elements are distinguishable.
         elements = ast.copy_location(ast.Starred(_collected("set_elements", node), ast.Load()), node)
         return ast.copy_location(ast.Set([elements]), node)
 
@@ -148,6 +157,7 @@ def _may_write(node: ast.AST, callable_names: set[str]) -> bool:
 def _for_unordered_consumer(call: ast.Call, name: str, items: ast.GeneratorExp | ast.ListComp) -> ast.expr:
     """Rewrite a call of one of the `UNORDERED_CONSUMERS` on a comprehension without effects."""
     if name in ("any", "all") and isinstance(items, ast.GeneratorExp):
+        # Each `for` clause becomes one nested `quantify`, which picks only if an element raises.
         result = items.elt
         for loop in reversed(items.generators):
             source, loop.iter = loop.iter, _name("__items__", loop.iter)
@@ -160,6 +170,7 @@ def _for_unordered_consumer(call: ast.Call, name: str, items: ast.GeneratorExp |
     elif name in ("set", "frozenset"):
         call.args = [_collected("set_elements", items)]
     else:
+        # `len`, `sum`, and `any` or `all` of a complete list, use every item, so one order is enough.
         for loop in items.generators:
             loop.iter = call_hook("ascending", loop.iter, loop.iter)
     return call
@@ -219,13 +230,15 @@ def _name(name: str, location: ast.expr) -> ast.expr:
 
 
 class _RuntimeChecks(ast.NodeTransformer):
+    """A transformer that inserts the hooks. A *claim* is a condition that must be true, and has stricter checks."""
+
     def __init__(self, *, is_predicate: bool) -> None:
         self.is_predicate = is_predicate
         self.function_depth = 0
-        self.optional: set[str] = set()
+        self.optional_parameters: set[str] = set()
 
     def visit_FunctionDef(self, node: ast.FunctionDef) -> ast.AST:
-        self.optional |= _optional_parameters(node.args)
+        self.optional_parameters |= _optional_parameters(node.args)
         self.function_depth += 1
         self.generic_visit(node)
         self.function_depth -= 1
@@ -233,11 +246,13 @@ class _RuntimeChecks(ast.NodeTransformer):
 
     def visit_Return(self, node: ast.Return) -> ast.AST:
         self.generic_visit(node)
+        # The result of a predicate is a claim, but that of a function nested in it is not.
         if self.is_predicate and self.function_depth == 1 and node.value is not None:
             node.value = self._condition(node.value, "claim")
         return node
 
     def visit_While(self, node: ast.While) -> list[ast.stmt]:
+        """Count the iterations, so that an endless loop becomes an error."""
         self.generic_visit(node)
         node.test = self._condition(node.test)
         counter = f"__iterations_{node.lineno}__"
@@ -250,6 +265,7 @@ class _RuntimeChecks(ast.NodeTransformer):
         return node if is_literal or isinstance(node.target, ast.Name) else _through_local(node)
 
     def visit_Compare(self, node: ast.Compare) -> ast.AST:
+        """Replace `==`, `in` and `is` by hooks that reject operands which can never match."""
         if (conjunction := _as_conjunction(node)) is not None:
             return self.generic_visit(conjunction)
         self.generic_visit(node)
@@ -266,34 +282,51 @@ class _RuntimeChecks(ast.NodeTransformer):
             case ast.Call(ast.Name(name), [argument]) if name in TRUTH_TESTS:
                 node.args = [self._condition(argument, "condition" if name == "bool" else "claim")]
             case ast.Call(ast.Name("super")):
-                pass
+                pass  # It inspects the frame of its caller, so no substitute may call it.
             case ast.Call(ast.Attribute(owner, "pop"), [], []):
+                # The owner may be a set, from which `pop` picks.
                 return call_hook("pop", node, owner)
             case _:
+                # A library function is not instrumented, so it may need a substitute.
                 node.func = call_hook("callee", node.func, node.func)
         return node
 
     def generic_visit(self, node: ast.AST) -> ast.AST:
         super().generic_visit(node)
+        self._hook_iteration(node)
+        self._hook_write(node)
+        self._hook_test(node)
+        return node
+
+    def _hook_iteration(self, node: ast.AST) -> None:
+        """Make an iteration pick the order of a set, and poll the time limit."""
         match node:
-            case ast.For():
+            case ast.For() | ast.comprehension():
                 node.iter = call_hook("iterable", node.iter, node.iter)
-            case ast.comprehension():
-                node.iter = call_hook("iterable", node.iter, node.iter)
-                node.ifs = list(map(self._condition, node.ifs))
-            case ast.Match(subject, cases) if values := _value_patterns(cases):
-                node.subject = call_hook("subject", subject, subject, *values)
-            case ast.match_case(_, ast.expr() as guard):
-                node.guard = self._condition(guard)
             case ast.Starred(ctx=ast.Load()) | ast.YieldFrom():
                 node.value = call_hook("iterable", node.value, node.value)
+
+    def _hook_write(self, node: ast.AST) -> None:
+        """Announce each write. It may undo an earlier change, which a comparison after the step would then miss."""
+        match node:
             case ast.AugAssign(ast.Name(name)):
+                # This hook also rejects `name += ...` on a part of the state, which may or may not be meant in place.
                 target = ast.copy_location(ast.Name(name, ast.Load()), node.target)
                 node.value = call_hook("augment", node, target, node.value, ast.Constant(name))
             case ast.AugAssign():
                 node.value = call_hook("before_change", node, node.value)
             case ast.Attribute(ctx=ast.Store() | ast.Del()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
                 node.value = call_hook("before_write", node.value, node.value)
+
+    def _hook_test(self, node: ast.AST) -> None:
+        """Reject a test with a fixed result, such as that of an uncalled method, or a `match` that no case can fit."""
+        match node:
+            case ast.comprehension():
+                node.ifs = list(map(self._condition, node.ifs))
+            case ast.Match(subject, cases) if values := _value_patterns(cases):
+                node.subject = call_hook("subject", subject, subject, *values)
+            case ast.match_case(_, ast.expr() as guard):
+                node.guard = self._condition(guard)
             case ast.Assert():
                 node.test = self._condition(node.test, "claim")
                 node.msg = node.msg and _error_message(node.msg)
@@ -304,11 +337,10 @@ class _RuntimeChecks(ast.NodeTransformer):
             case ast.BoolOp(_, [*tested, last]):
                 # The last operand is only passed on, as in `key or default_key`.
                 node.values = [*map(self._condition, tested), last]
-        return node
 
     def _condition(self, node: ast.expr, hook: str = "condition") -> ast.expr:
         # A parameter such as `key=None` may hold a function, and is tested to see whether it was passed.
-        is_optional = isinstance(node, ast.Name) and node.id in self.optional
+        is_optional = isinstance(node, ast.Name) and node.id in self.optional_parameters
         return node if is_optional else call_hook(hook, node, node)
 
 
