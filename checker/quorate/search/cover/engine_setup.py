@@ -1,4 +1,8 @@
-"""The construction of an engine for a layout, and the errors by which the engine asks to be constructed again."""
+"""The construction of an engine for a layout, and the errors by which the engine asks to be constructed again.
+
+The engine is a graph of dataclasses, which is built here and then copied into native memory. Its buffers have fixed
+sizes, and an object that is passed to two parts stays shared. Native code cannot raise, so it gets callbacks that do.
+"""
 
 from collections.abc import Sequence
 from typing import Any
@@ -70,33 +74,54 @@ class EngineBuilder:
         """Return the engine for a search from the packed `initial` states, to be copied into a native program."""
         plan = self.plan
         layout = self.layout
-        maskable = self._bitset()
-        always_live = self._bitset()
+        maskable = self._message_set()
+        always_live = self._message_set()
         limits: dict[int, NetworkLimit] = {}
+        # The engine adds each new message to the bitsets of its channel. Channels are numbered from 1.
         channel_masks: list[list[Words]] = [[]]
         for cell in plan.channels:
             channel_masks.append([maskable if cell in plan.maskable else always_live])
             if (capacity := plan.capacity(cell.variable)) is not None:
-                limit = limits.setdefault(cell.variable, NetworkLimit(self._bitset(), capacity))
+                limit = limits.setdefault(cell.variable, NetworkLimit(self._message_set(), capacity))
                 channel_masks[-1].append(limit.messages)
         parts, group = self.build_parts(code, channel_masks)
         ranks = [] if layout.rounds is None else self._ranks(layout.rounds, initial)
-        rounds = RoundOrder(parts, ranks, bit_field(layout.round_mask), self._words(), _give_up_rounds)
-        counters = [0] * len(plan.actors), [0] * len(layout.system.sites)
-        size = code.coverage_words + 1
-        outcomes = OutcomeLog(code, zeros(size), zeros(size), zeros(size), zeros(size), zeros(size))
-        moves = MoveFinder(parts, rounds, outcomes, *counters, self._bitset(), _on_large_closure)
-        classes: list[Partition] = []
-        scratch = self._bitset(), self._bitset(), self._words(), self._state(), self._state()
+        round_field = bit_field(layout.round_mask)
+        rounds = RoundOrder(parts, ranks, current=round_field, scratch=self._words(), give_up=_give_up_rounds)
+        moves = MoveFinder(
+            parts,
+            rounds,
+            _outcome_log(code),
+            fired=[0] * len(plan.actors),
+            pruned=[0] * len(layout.system.sites),
+            inbox=self._message_set(),
+            on_large_closure=_on_large_closure,
+        )
+        classes: list[Partition] = []  # The learner writes them, and the store reads them.
+        store = AntichainStore(
+            parts,
+            group,
+            always_live,
+            no_messages=self._message_set(),
+            classes=classes,
+            relevant=self._message_set(),
+            unmasked=self._message_set(),
+            key=self._words(),
+            masked=self._state(),
+            image=self._state(),
+        )
+        observed = self._read_by_step_invariants()
         return CoverEngine(
             parts,
             moves,
-            AntichainStore(parts, group, always_live, self._bitset(), classes, *scratch),
-            MessageLearner(parts, moves, maskable, FactSets(parts), Partitions(parts), classes, self._bitset()),
-            RoundConditions(parts, moves, rounds, self._words(), _keep_cells),
-            UnsortedSteps(parts, moves, self._read_by_step_invariants(), self._words(), self._words()),
+            store,
+            MessageLearner(parts, moves, maskable, FactSets(parts), Partitions(parts), classes, self._message_set()),
+            RoundConditions(parts, moves, rounds, reset=self._words(), keep_cells=_keep_cells),
+            UnsortedSteps(parts, moves, observed, before=self._words(), after=self._words()),
             self._log(parts, list(limits.values())),
-            *(self._state(), self._state(), self._state()),
+            source=self._state(),
+            successor=self._state(),
+            candidate=self._state(),
         )
 
     def build_parts(self, code: ModelCode, channel_masks: list[list[Words]]) -> tuple[StateParts, SymmetryGroup]:
@@ -110,26 +135,28 @@ class EngineBuilder:
         parts = StateParts(
             code,
             actors,
-            self._words(layout.kept_bits & ~layout.mask(plan.tallies) | layout.round_mask),
-            zeros(layout.local.words + 1),
-            channel_masks,
-            self.message_room,
-            bool(plan.maskable),
-            _on_message_overflow,
+            key_mask=self._words(layout.kept_bits & ~layout.mask(plan.tallies) | layout.round_mask),
+            scratch=zeros(layout.local.words + 1),  # a state, and the number of an actor
+            channel_masks=channel_masks,
+            message_room=self.message_room,
+            has_maskable=bool(plan.maskable),
+            on_message_overflow=_on_message_overflow,
         )
-        return parts, SymmetryGroup(parts, permutations, zeros(layout.local.words * len(permutations)))
+        return parts, SymmetryGroup(parts, permutations, orbit=zeros(layout.local.words * len(permutations)))
 
     def _words(self, mask: int = 0) -> Words:
+        """Return a new buffer of the size of a local state, with the bits of `mask`."""
         return Words(split_words(mask, self.layout.local.words))
 
-    def _bitset(self) -> Words:
+    def _message_set(self) -> Words:
         return zeros(self.message_room)
 
     def _state(self) -> CoverState:
         tallies: list[Any] = [None] * len(self.layout.actors)
-        return CoverState(self._words(), tallies, self._bitset())
+        return CoverState(key=self._words(), tallies=tallies, messages=self._message_set())
 
     def _actor(self, number: int) -> CoverActor:
+        """Return an actor with its *view*: the mask of the bits that its steps access, apart from its tallies."""
         plan = self.plan
         layout = self.layout
         kind, node = layout.actors[number]
@@ -147,7 +174,7 @@ class EngineBuilder:
             roles = sum(1 << value for value in rule.values)
             resets.append(FieldReset(bit_field(role), roles, self._words(field)))
         tallies = layout.mask((cell for cell in plan.tallies if plan.owner_type(cell) == kind), node)
-        return CoverActor(number, self._words(view & ~tallies), self._words(tallies), resets, self._bitset())
+        return CoverActor(number, self._words(view & ~tallies), self._words(tallies), resets, inbox=self._message_set())
 
     def _ranks(self, rounds: RoundPlan, initial: Sequence[Sequence[int]]) -> list[ActorRank]:
         """Return each actor's round variable. Rank 0 is `first`, the highest initial value of any of them."""
@@ -180,14 +207,14 @@ class EngineBuilder:
             points += [(kind, rank) for rank in range(kind.n)]
         # The nodes of a type are adjacent points.
         shifts: list[dict[ActorName, int]] = [{(kind, n): 1, (kind, n + 1): -1} for kind, n in self.layout.swaps]
-        permutations = [NodePermutation(0, 0, Words(), Words(range(len(points))))]
+        permutations = [NodePermutation(parent=0, swap=0, following=Words(), actors=Words(range(len(points))))]
         numbers = {tuple(permutations[0].actors): 0}
         for number, permutation in enumerate(permutations):  # the list grows
             for swap, shift in enumerate(shifts):
                 image = tuple(point + shift.get(points[point], 0) for point in permutation.actors)
                 if image not in numbers:
                     numbers[image] = len(permutations)
-                    permutations.append(NodePermutation(number, swap, Words(), Words(image)))
+                    permutations.append(NodePermutation(number, swap, following=Words(), actors=Words(image)))
                 permutation.following.append(numbers[image])
         return permutations
 
@@ -201,7 +228,20 @@ class EngineBuilder:
 
     def _log(self, parts: StateParts, limits: list[NetworkLimit]) -> FindingLog:
         invariants, goals, step_invariants, constraints = self.conditions()
-        return FindingLog(parts, invariants, goals, step_invariants, constraints, [0] * len(constraints), limits)
+        dropped = [0] * len(constraints)
+        return FindingLog(parts, invariants, goals, step_invariants, constraints, dropped, limits)
+
+
+def _outcome_log(code: ModelCode) -> OutcomeLog:
+    size = code.coverage_words + 1
+    return OutcomeLog(
+        code,
+        skipped=zeros(size),
+        frozen=zeros(size),
+        reset_dependent=zeros(size),
+        before_freezing=zeros(size),
+        empty=zeros(size),
+    )
 
 
 def bit_field(mask: int) -> BitField:
