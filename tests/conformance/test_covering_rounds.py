@@ -30,7 +30,7 @@ from quorate.data.reasons.inconclusive import LimitReached
 from quorate.data.verdict import Inconclusive
 from quorate.language.loading.finder import find_model
 from quorate.search.cover.engine.antichains import StoredState
-from quorate.search.cover.engine.equivalent_messages import MessageLearner
+from quorate.search.cover.engine.equivalent_messages import MessageClassifier
 from quorate.search.cover.engine.frontier import Frontier
 from quorate.search.cover.engine.moves import LocalState
 from quorate.search.cover.engine.round_conditions import RoundConditions
@@ -486,9 +486,9 @@ def forget_waiting_states(self: Frontier, state: StoredState) -> None:
     state.antichain.waiting = state
 
 
-def describe_only_whether_it_acts(self: MessageLearner, local: LocalState, message: int) -> bool:
-    self.question.clear()
-    self.question.append(1)
+def describe_only_whether_it_acts(self: MessageClassifier, local: LocalState, message: int) -> bool:
+    self.description.clear()
+    self.description.append(1)
     return self.moves.rounds.list_steps(local.bits, local.view.actor, message) > 0
 
 
@@ -520,7 +520,7 @@ class NeverAlike(AlikeUntilLater):
     ("model", "owner", "name", "fault"),
     [
         (NeverAlike, Frontier, "push", forget_waiting_states),
-        (AlikeUntilLater, MessageLearner, "_describe_steps", describe_only_whether_it_acts),
+        (AlikeUntilLater, MessageClassifier, "_describe_steps", describe_only_whether_it_acts),
         (WakesHarmlessly, RoundConditions, "confirm_order", skip_the_order),
         (RemembersHarmlessly, RoundConditions, "_may_reset", allow_every_reset),
     ],

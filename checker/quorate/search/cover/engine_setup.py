@@ -12,7 +12,7 @@ from quorate.codegen.packing.buffers import split_words
 from quorate.codegen.packing.layout import WORD
 from quorate.language.types import Type
 from quorate.search.cover.engine.antichains import AntichainStore
-from quorate.search.cover.engine.equivalent_messages import MessageLearner
+from quorate.search.cover.engine.equivalent_messages import LiveMessageFinder, MessageClassifier, MessageLearner
 from quorate.search.cover.engine.findings import FindingLog, NetworkLimit
 from quorate.search.cover.engine.liveness_facts import FactSets
 from quorate.search.cover.engine.main_loop import CoverEngine
@@ -110,12 +110,14 @@ class EngineBuilder:
             masked=self._state(),
             image=self._state(),
         )
+        finder = LiveMessageFinder(parts, moves, maskable, FactSets(parts), live=self._message_set())
+        classifier = MessageClassifier(parts, moves, maskable, Partitions(parts))
         observed = self._read_by_step_invariants()
         return CoverEngine(
             parts,
             moves,
             store,
-            MessageLearner(parts, moves, maskable, FactSets(parts), Partitions(parts), classes, self._message_set()),
+            MessageLearner(parts, moves, finder, classifier, classes),
             RoundConditions(parts, moves, rounds, reset=self._words(), keep_cells=_keep_cells),
             UnsortedSteps(parts, moves, observed, before=self._words(), after=self._words()),
             self._log(parts, list(limits.values())),

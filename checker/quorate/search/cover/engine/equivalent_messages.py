@@ -15,7 +15,7 @@ The search starts with every maskable message dead, and corrects that after each
 1. *Probe*: deliver each message that was ever sent, alone, to each local state. The message *acts* there if it changes
    that state, fails, is pruned, or sends a message that is not maskable. Otherwise it is live only if a reply is. The
    *facts* of the view record both cases: "m acts", and the *relay* "m is live if its reply r is". Messages whose steps
-   differ there get different *classes* in the view.
+   differ there get different *classes* in the view. `LiveMessageFinder` finds facts, and `MessageClassifier` classes.
 2. *Propagate*: copy a view's facts and distinctions to each view that leads to it, since a message can wait in the
    network. Copy their symmetric images to the symmetric views, since the search explores only one of those.
 3. *Update*: derive the live messages of each key from the facts of its views. If a key gains one, or if one of its
@@ -53,119 +53,35 @@ class ViewFacts:
 
 
 @dataclass
-class MessageLearner:
-    """The facts of each view, by its number. `classes` has the partitions that comparisons use, by the same numbers.
+class LiveMessageFinder:
+    """The source of facts, and of the live messages that follow from them.
 
-    They are of the first `classified` messages. `live`, `first_with_steps` and `question`, the key of a table lookup,
-    are scratch space. `live_by_facts` memoizes the live messages of a key, and `live_table` interns them.
+    `live` and `set_numbers` are scratch space. `live_by_facts` memoizes the results, and `live_table` interns them.
     """
 
     parts: StateParts
     moves: MoveFinder
     maskable: Words
     sets: FactSets
-    partitions: Partitions
-    classes: list[Partition]
     live: Words
-    views: list[ViewFacts] = field(default_factory=list)
+    set_numbers: list[int] = field(default_factory=list)
     live_table: WordTable[Words] = field(default_factory=WordTable)
     live_by_facts: WordTable[Words] = field(default_factory=WordTable)
-    queue: list[ViewFacts] = field(default_factory=list)
-    question: list[int] = field(default_factory=list)
-    first_with_steps: WordTable[SentMessage] = field(default_factory=WordTable)
-    classified: int = 0
-    classified_states: int = 0
 
-    def learn(self) -> None:
-        """Derive the facts and classes of all local states, messages and steps that the search has met."""
-        local_states = self.moves.distinct_local_states()
-        self._add_views()
-        probed_count = 0
-        # A reply may be a new message, which needs its own probes.
-        while probed_count < len(self.parts.messages):
-            probed_count = len(self.parts.messages)
-            # A message that acts in a later view needs no probe in an earlier one, so the latest come first.
-            for age in range(len(local_states)):
-                self._probe_new_messages(local_states[len(local_states) - 1 - age])
-        if self.classified < len(self.parts.messages):
-            self._forget_classes()
-        for age in range(len(local_states) - self.classified_states):
-            self._classify(local_states[len(local_states) - 1 - age])
-        self.classified_states = len(local_states)
-        self._propagate()
-        for facts in self.views:
-            facts.has_new_classes = self.classes[facts.view.number] is not facts.classes
-            self.classes[facts.view.number] = facts.classes
-
-    def update(self, antichain: Antichain) -> bool:
-        """Derive the live messages of an antichain's key from the facts of its views. Return True if it gains any, or
-        if the last `learn` has changed its classes."""
-        has_new_classes = False
-        self.question.clear()
-        for view in antichain.views:
-            if view.number < len(self.views):  # a view that is newer than the last `learn` has no facts
-                self.question.append(self.views[view.number].fact_set.number)
-                has_new_classes |= self.views[view.number].has_new_classes
-        item = self.live_by_facts.item(words_of(self.question), len(self.question))
-        if item.value is None:
-            item.value = self._live_messages(antichain)
-        has_grown = not is_subset(item.value, antichain.live, self.parts.message_words)
-        antichain.live = item.value
-        return has_grown or has_new_classes
-
-    def _live_messages(self, antichain: Antichain) -> Words:
-        clear_words(self.live, self.parts.message_room)
-        for view in antichain.views:
-            if view.number < len(self.views):
-                acting = self.sets.acting_messages(self.views[view.number].fact_set)
-                add_bits(self.live, acting, self.parts.message_words)
-        has_grown = True
-        while has_grown:
-            has_grown = self._follow_relays(antichain)
-        return self.live_table.item(self.live, self.parts.message_room).key()
-
-    def _follow_relays(self, antichain: Antichain) -> bool:
-        """Add to `live` each message that has a live reply. Return True if there is a new one."""
-        has_grown = False
-        self.parts.code.spend(1)
-        for view in antichain.views:
-            if view.number < len(self.views):
-                for relay in self.views[view.number].fact_set.relays:
-                    if has_bit(self.live, relay.reply) and not has_bit(self.live, relay.message):
-                        add_bit(self.live, relay.message)
-                        has_grown = True
-        return has_grown
-
-    def _add_views(self) -> None:
-        no_facts = self.sets.finish()
-        no_classes = self.partitions.trivial()
-        while len(self.views) < len(self.parts.views):
-            view = self.parts.views[len(self.views)]
-            if self.parts.code.swaps:
-                self.parts.view_image(view, 0)  # This numbers all its images, which need facts too.
-            self.views.append(ViewFacts(view, no_facts, no_classes))
-            self.classes.append(no_classes)
-            self.parts.code.spend(1)
-
-    # -- live messages
-
-    def _probe_new_messages(self, local: LocalState) -> None:
+    def probe(self, local: LocalState, fact_set: FactSet) -> FactSet:
+        """Return a view's facts, extended by probing one of its local states with the messages that are new to it."""
         first_new = local.probed
         local.probed = len(self.parts.messages)
-        if first_new == local.probed:
-            return
-        facts = self.views[local.view.number]
         inbox = local.view.actor.inbox
-        acting = self.sets.acting_messages(facts.fact_set)
-        self.sets.include(facts.fact_set)
+        acting = self.sets.acting_messages(fact_set)
+        self.sets.include(fact_set)
         for word in range(first_new // 64, self.parts.message_words):
             candidates = inbox[word] & self.maskable[word] & ~acting[word]
             for bit in set_bits(candidates):
                 message = 64 * word + bit
                 if message >= first_new and self._acts(local, message):
                     self.sets.add(message, NO_MESSAGE)
-        facts.fact_set = self.sets.finish()
-        self._propagate_from(facts)
+        return self.sets.finish()
 
     def _acts(self, local: LocalState, message: int) -> bool:
         """Return True if a message acts in a local state. Otherwise add its replies to the set that is being built."""
@@ -177,7 +93,8 @@ class MessageLearner:
             record = words_from(code.output, position)
             position += record[LENGTH]
             # An action that fires only for dead messages would be reported as idle.
-            if record[OUTCOME] != TAKEN or not self.moves.fired[record[ACTION]] or self._changes_state(local, record):
+            is_first_firing = record[OUTCOME] == TAKEN and not self.moves.fired[record[ACTION]]
+            if record[OUTCOME] != TAKEN or is_first_firing or _changes_state(self.parts, local, record):
                 return True
             for index in range(SUCCESSOR + code.words, record[LENGTH]):
                 reply = self.moves.rounds.send(record[index] & ~DISCARD, local.bits)
@@ -188,31 +105,58 @@ class MessageLearner:
         self.moves.outcomes.note_idle_probe(bits, self.moves.is_frozen(local))
         return False
 
-    def _changes_state(self, local: LocalState, record: Words) -> bool:
-        successor = words_from(record, SUCCESSOR)
-        self.parts.reset_dead_fields(local.view.actor, successor)
-        return compare_words(successor, local.bits, self.parts.code.words) != EQUAL
+    def live_messages(self, fact_sets: list[FactSet]) -> Words:
+        """Return the messages that act, or that lead to one that does by a chain of relays."""
+        self.set_numbers.clear()
+        for fact_set in fact_sets:
+            self.set_numbers.append(fact_set.number)
+        item = self.live_by_facts.item(words_of(self.set_numbers), len(self.set_numbers))
+        if item.value is None:
+            clear_words(self.live, self.parts.message_room)
+            for fact_set in fact_sets:
+                add_bits(self.live, self.sets.acting_messages(fact_set), self.parts.message_words)
+            has_grown = True
+            while has_grown:
+                has_grown = self._follow_relays(fact_sets)
+            item.value = self.live_table.item(self.live, self.parts.message_room).key()
+        return item.value
 
-    # -- classes
+    def _follow_relays(self, fact_sets: list[FactSet]) -> bool:
+        """Add to `live` each message that has a live reply. Return True if there is a new one."""
+        has_grown = False
+        self.parts.code.spend(1)
+        for fact_set in fact_sets:
+            for relay in fact_set.relays:
+                if has_bit(self.live, relay.reply) and not has_bit(self.live, relay.message):
+                    add_bit(self.live, relay.message)
+                    has_grown = True
+        return has_grown
 
-    def _forget_classes(self) -> None:
-        """Start again, since a class can only be split, and a new message could not join it."""
-        self.classified = len(self.parts.messages)
-        self.classified_states = 0
-        for facts in self.views:
-            facts.classes = self.partitions.trivial()
 
-    def _classify(self, local: LocalState) -> None:
-        """Split the classes of a view by the steps that their messages have in one of its local states."""
-        facts = self.views[local.view.number]
+@dataclass
+class MessageClassifier:
+    """The source of classes. Two messages stay in one class only if their steps have the same `description`.
+
+    `first_with_steps` has the first message with each description in the local state that is being classified.
+    """
+
+    parts: StateParts
+    moves: MoveFinder
+    maskable: Words
+    partitions: Partitions
+    description: list[int] = field(default_factory=list)
+    first_with_steps: WordTable[SentMessage] = field(default_factory=WordTable)
+
+    def refine(self, local: LocalState, classes: Partition) -> Partition:
+        """Return a view's classes, split by the steps that their messages have in one of its local states."""
         self.partitions.clear_labels()
         for word in range(self.parts.message_words):
             for bit in set_bits(local.view.actor.inbox[word] & self.maskable[word]):
                 message = 64 * word + bit
-                if not facts.classes.is_alone(message):
+                if not classes.is_alone(message):
                     self._label(local, message)
         self.first_with_steps.clear()
-        facts.classes = self.partitions.split(facts.classes)
+        return self.partitions.split(classes)
 
     def _label(self, local: LocalState, message: int) -> None:
         """Label a message with the first one that has the same steps, unless it has none."""
@@ -222,7 +166,7 @@ class MessageLearner:
         if not has_steps:
             outcomes.note_idle_probe(bits, self.moves.is_frozen(local))
             return
-        item = self.first_with_steps.item(words_of(self.question), len(self.question))
+        item = self.first_with_steps.item(words_of(self.description), len(self.description))
         if item.value is None:
             item.value = self.parts.messages[message]
             item.value.outcomes = reinterpret(bits)
@@ -231,10 +175,10 @@ class MessageLearner:
         outcomes.add_difference(outcomes.skipped, bits, first_bits)
 
     def _describe_steps(self, local: LocalState, message: int) -> bool:
-        """Write to `question` all that the search observes of a message's steps. Return False if that is nothing."""
+        """Write to `description` all that the search observes of a message's steps. Return False if that is nothing."""
         code = self.parts.code
         end = self.moves.rounds.list_steps(local.bits, local.view.actor, message)
-        self.question.clear()
+        self.description.clear()
         position = 0
         while position < end:
             record = words_from(code.output, position)
@@ -244,15 +188,103 @@ class MessageLearner:
             elif not self.moves.fired[record[ACTION]]:
                 self._describe(FIRST_FIRING, record[ACTION])
             is_taken = record[OUTCOME] == TAKEN
-            if is_taken and (self._changes_state(local, record) or record[LENGTH] > SUCCESSOR + code.words):
+            if is_taken and (_changes_state(self.parts, local, record) or record[LENGTH] > SUCCESSOR + code.words):
                 self._describe(TAKEN, record[LENGTH])
                 for index in range(SUCCESSOR, record[LENGTH]):
-                    self.question.append(record[index])
-        return len(self.question) > 0
+                    self.description.append(record[index])
+        return len(self.description) > 0
 
     def _describe(self, kind: int, detail: int) -> None:
-        self.question.append(kind)
-        self.question.append(detail)
+        self.description.append(kind)
+        self.description.append(detail)
+
+
+def _changes_state(parts: StateParts, local: LocalState, record: Words) -> bool:
+    """Reset the dead fields of a step's successor in its record, and return True if it differs from `local`."""
+    successor = words_from(record, SUCCESSOR)
+    parts.reset_dead_fields(local.view.actor, successor)
+    return compare_words(successor, local.bits, parts.code.words) != EQUAL
+
+
+@dataclass
+class MessageLearner:
+    """The facts of each view, by its number. `classes` has the partitions that comparisons use, by the same numbers.
+
+    These reflect the first `classified_messages` and `classified_states`. `key_facts` is scratch space.
+    """
+
+    parts: StateParts
+    moves: MoveFinder
+    finder: LiveMessageFinder
+    classifier: MessageClassifier
+    classes: list[Partition]
+    views: list[ViewFacts] = field(default_factory=list)
+    queue: list[ViewFacts] = field(default_factory=list)
+    key_facts: list[FactSet] = field(default_factory=list)
+    classified_messages: int = 0
+    classified_states: int = 0
+
+    def learn(self) -> None:
+        """Derive the facts and classes of all local states, messages and steps that the search has met."""
+        local_states = self.moves.distinct_local_states()
+        self._add_views()
+        self._learn_facts(local_states)
+        self._learn_classes(local_states)
+        self._propagate()
+        for facts in self.views:
+            facts.has_new_classes = self.classes[facts.view.number] is not facts.classes
+            self.classes[facts.view.number] = facts.classes
+
+    def update(self, antichain: Antichain) -> bool:
+        """Derive the live messages of an antichain's key from the facts of its views. Return True if it gains any, or
+        if the last `learn` has changed its classes."""
+        has_new_classes = False
+        self.key_facts.clear()
+        for view in antichain.views:
+            if view.number < len(self.views):  # a view that is newer than the last `learn` has no facts
+                self.key_facts.append(self.views[view.number].fact_set)
+                has_new_classes |= self.views[view.number].has_new_classes
+        live = self.finder.live_messages(self.key_facts)
+        has_grown = not is_subset(live, antichain.live, self.parts.message_words)
+        antichain.live = live
+        return has_grown or has_new_classes
+
+    def _add_views(self) -> None:
+        no_facts = self.finder.sets.finish()
+        no_classes = self.classifier.partitions.trivial()
+        while len(self.views) < len(self.parts.views):
+            view = self.parts.views[len(self.views)]
+            if self.parts.code.swaps:
+                self.parts.view_image(view, 0)  # This numbers all its images, which need facts too.
+            self.views.append(ViewFacts(view, no_facts, no_classes))
+            self.classes.append(no_classes)
+            self.parts.code.spend(1)
+
+    def _learn_facts(self, local_states: list[LocalState]) -> None:
+        probed_count = 0
+        # A reply may be a new message, which needs its own probes.
+        while probed_count < len(self.parts.messages):
+            probed_count = len(self.parts.messages)
+            # A message that acts in a later view needs no probe in an earlier one, so the latest come first.
+            for age in range(len(local_states)):
+                local = local_states[len(local_states) - 1 - age]
+                if local.probed < len(self.parts.messages):
+                    facts = self.views[local.view.number]
+                    facts.fact_set = self.finder.probe(local, facts.fact_set)
+                    self._propagate_from(facts)
+
+    def _learn_classes(self, local_states: list[LocalState]) -> None:
+        if self.classified_messages < len(self.parts.messages):
+            # Start again, since a class can only be split, and a new message could not join it.
+            self.classified_messages = len(self.parts.messages)
+            self.classified_states = 0
+            for facts in self.views:
+                facts.classes = self.classifier.partitions.trivial()
+        for age in range(len(local_states) - self.classified_states):
+            local = local_states[len(local_states) - 1 - age]
+            facts = self.views[local.view.number]
+            facts.classes = self.classifier.refine(local, facts.classes)
+        self.classified_states = len(local_states)
 
     # -- the flow of facts
 
@@ -269,7 +301,8 @@ class MessageLearner:
         self.parts.code.spend(1)
         for swap in range(self.parts.code.swaps):
             image = self.parts.view_image(facts.view, swap)
-            self._add_facts(image, self.sets.image(facts.fact_set, swap), self.partitions.image(facts.classes, swap))
+            fact_set = self.finder.sets.image(facts.fact_set, swap)
+            self._add_facts(image, fact_set, self.classifier.partitions.image(facts.classes, swap))
         if facts.view.earlier is not None:
             self.parts.code.spend(len(facts.view.earlier))
             for view in facts.view.earlier:
@@ -277,8 +310,8 @@ class MessageLearner:
 
     def _add_facts(self, view: KeyView, fact_set: FactSet, classes: Partition) -> None:
         facts = self.views[view.number]
-        union = self.sets.union(facts.fact_set, fact_set)
-        meet = self.partitions.meet(facts.classes, classes)
+        union = self.finder.sets.union(facts.fact_set, fact_set)
+        meet = self.classifier.partitions.meet(facts.classes, classes)
         if union is not facts.fact_set or meet is not facts.classes:
             facts.fact_set = union
             facts.classes = meet

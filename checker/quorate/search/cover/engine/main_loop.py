@@ -145,7 +145,7 @@ class CoverEngine:
             return False
         if not self.store.has_masked:
             # Every message then counts as live, for whoever tests the stored states.
-            add_bits(self.store.always_live, self.learner.maskable, self.parts.message_words)
+            add_bits(self.store.always_live, self.learner.finder.maskable, self.parts.message_words)
             for antichain in self.store.antichains:
                 self.store.summarize_again(antichain)
             return False

@@ -111,7 +111,7 @@ def _recorded_step(message: int, value: int, effect: MoveEffect | None, record: 
 class LocalState:
     """A view together with a tally value. `steps` and `pruned` have its steps for all `delivered` messages.
 
-    `probed` and `ranked` count the messages that `MessageLearner` and `RoundConditions` have probed in it.
+    `probed` and `ranked` count the messages that `LiveMessageFinder` and `RoundConditions` have probed in it.
     """
 
     view: KeyView

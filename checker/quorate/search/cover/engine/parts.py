@@ -114,7 +114,7 @@ class CoverState:
 @dataclass
 class SentMessage:
     """`orbit` is the first of the symmetric messages. Its `last_round` is the latest in which any of them is sent.
-    `outcomes` is scratch space of `MessageLearner`, for the address of some coverage bits."""
+    `outcomes` is scratch space of `MessageClassifier`, for the address of some coverage bits."""
 
     number: int
     code: int
