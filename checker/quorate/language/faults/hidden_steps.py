@@ -6,6 +6,10 @@ Fault injection guards each action so that its nodes must be up. That hides beha
 * A crash disables the actions that handle a timer. Time cannot advance while a timer is *due* (at 0), so it stops.
 
 A *paused* timer is a map by node, whose entry does not count down while that node is down.
+
+Fault injection records the nodes that each guard requires to be up (`UP_NODES`), as access paths such as `m.dst`. This
+module follows those paths through aliases and into helpers. It recognizes only the common forms of a test and ignores
+control flow, so it is a heuristic: a model that passes may still hide behavior.
 """
 
 import ast
@@ -31,17 +35,18 @@ def hidden_step_errors(model: Model) -> Iterator[Diagnostic]:
         yield from _down_test_errors(step)
     for name in timer_variables(type(model)):
         if (problem := _timer_problem(model, name, steps)) is not None:
+            message, hint = problem
             declared = find_declaration(type(model), name)
-            yield Diagnostic("Q619", problem[0], None if declared is None else declared.span(), problem[1])
+            yield Diagnostic("Q619", message, None if declared is None else declared.span(), hint)
 
 
 class _SyntaxUse(NamedTuple):
-    """A syntax node in a function, where the nodes `up` must be up, and the locals `derived` depend on `down`."""
+    """A syntax node in a function, where the nodes `up` must be up, and the locals `from_down` depend on `down`."""
 
     function: Any
     node: ast.AST
     up: Collection[AccessPath]
-    derived: Collection[str]
+    from_down: Collection[str]
 
 
 class _StepSyntax:
@@ -55,40 +60,45 @@ class _StepSyntax:
         self.up_nodes = {node for function in self.graph.reachable([body]) for node in getattr(function, UP_NODES, ())}
         # The guard of a handler may branch on the message, but each branch tests only the receiver.
         self.up_count = len(self.up_nodes) if action.message is None else min(len(self.up_nodes), 1)
-        self.uses = [use for use in self._uses_in(body, self.up_nodes, (), ()) if not hasattr(use.function, UP_NODES)]
+        uses = self._uses_in(body, up=self.up_nodes, from_down=(), callers=())
+        # The injected guards test `down` on purpose.
+        self.uses = [use for use in uses if not hasattr(use.function, UP_NODES)]
 
     def _uses_in(
-        self, function: Any, up: Collection[AccessPath], derived: Collection[str], callers: tuple[Any, ...]
+        self, function: Any, up: Collection[AccessPath], from_down: Collection[str], callers: tuple[Any, ...]
     ) -> Iterator[_SyntaxUse]:
+        """Yield each syntax node of a function and of its helpers, for which the arguments are renamed at each call."""
         tree = function_tree(function)
         if tree is None or function in callers:
             return
         nodes = tree_nodes(tree)
-        up, derived = {*up, *_aliases(nodes, up)}, set(derived)
+        up = {*up, *_aliases(nodes, up)}
+        from_down = set(from_down)
         for node in sorted(nodes, key=lambda node: getattr(node, "lineno", 0)):
-            if (names := _assigned_locals(node)) and self.reads_down(node, function, derived):
-                derived |= names - {parameter.arg for parameter in tree.args.args[:1]}
+            if (names := _assigned_locals(node)) and self.reads_down(node, function, from_down):
+                # A write to `self.x` must not mark all of `self`.
+                from_down |= names - {parameter.arg for parameter in tree.args.args[:1]}
         comprehensions = (node for node in nodes if hasattr(node, "generators"))
         shadowed = {node: _loop_variables(outer) for outer in comprehensions for node in ast.walk(outer)}
         for node in nodes:
             visible = up - shadowed.get(node, set())
-            yield _SyntaxUse(function, node, visible, derived)
+            yield _SyntaxUse(function, node, visible, from_down)
             for callee, arguments in self.graph.bound_callees(node, function) if isinstance(node, ast.Call) else ():
-                passed = [path for name, value in arguments.items() for path in _renamed(visible, value, name)]
-                parameters = [name for name, value in arguments.items() if self.reads_down(value, function, derived)]
-                yield from self._uses_in(callee, passed, parameters, (*callers, function))
+                up_paths = [path for name, value in arguments.items() for path in _renamed(visible, value, name)]
+                down_args = [name for name, value in arguments.items() if self.reads_down(value, function, from_down)]
+                yield from self._uses_in(callee, up_paths, down_args, (*callers, function))
 
-    def reads_down(self, node: ast.AST, function: FunctionType, derived: Collection[str]) -> bool:
+    def reads_down(self, node: ast.AST, function: FunctionType, from_down: Collection[str]) -> bool:
         """Return True if code computes a value from `down`. The entry of a map is not computed from its key."""
         helpers = self.graph.callees(node, function) if isinstance(node, ast.Name | ast.Attribute) else []
         if (
             getattr(node, "attr", "") == "down"
-            or getattr(node, "id", "") in derived
+            or getattr(node, "id", "") in from_down
             or "down" in self.graph.names(helpers)
         ):
             return True
         parts = [node.value] if isinstance(node, ast.Subscript) else ast.iter_child_nodes(node)
-        return any(self.reads_down(part, function, derived) for part in parts)
+        return any(self.reads_down(part, function, from_down) for part in parts)
 
     def writes(self, timer: str) -> bool:
         return any(written_variable(node) == timer for _, node in self.graph.nodes([self.action.body]))
@@ -147,7 +157,8 @@ def _loop_variables(comprehension: Any) -> set[AccessPath]:
 
 
 def _lookups(node: ast.AST) -> list[tuple[ast.expr, ast.expr]]:
-    """Return each value that code looks up in a collection, with that collection."""
+    """Return each value that code looks up in a collection, with that collection: `in`, an index, a search with
+    `==` in a generator or a loop, or a comparison or an intersection with a display such as `{a, b}`."""
     match node:
         case ast.Compare(value, [ast.In() | ast.NotIn()], [collection]) | ast.Subscript(collection, value, ast.Load()):
             return [(value, collection)]
@@ -171,9 +182,10 @@ def _lookups(node: ast.AST) -> list[tuple[ast.expr, ast.expr]]:
 
 
 def _down_test_errors(step: _StepSyntax) -> Iterator[Diagnostic]:
+    """Yield an error for each lookup of a node that must be up in a collection that is computed from `down`."""
     for use in step.uses:
         for tested, collection in _lookups(use.node):
-            if _access_path(tested) in use.up and step.reads_down(collection, use.function, use.derived):
+            if _access_path(tested) in use.up and step.reads_down(collection, use.function, use.from_down):
                 message = f"a crash of this node disables {step.action.name}, so the test never finds it down"
                 hint = (
                     "if a Party takes the step, make it the first argument: @action(s=service, ...); or omit the test"
@@ -187,6 +199,7 @@ def _down_test_errors(step: _StepSyntax) -> Iterator[Diagnostic]:
 def _timer_problem(model: Model, timer: str, steps: list[_StepSyntax]) -> tuple[str, str] | None:
     """Return the message and the hint if a crash can keep a timer from being handled."""
     is_paused = timer in model._paused_timers
+    # These steps read an entry whose node may be down, so they would observe the pause.
     observers = [step for step in steps if any(_first_key(use.node) not in use.up for use, _ in step.reads(timer))]
     if is_paused and observers:
         message = f"{timer} pauses while its node is down, although {_names(observers)} can still run"
@@ -207,9 +220,10 @@ def _blocked_handlers(steps: list[_StepSyntax], timer: str, *, nodes_known_up: i
     involved = [step for step in steps if step.writes(timer) or step.reads(timer)]
     blocked = [step for step in involved if step.up_count > nodes_known_up]
     others = [step for step in involved if step not in blocked]
-    # A handler needs a message too.
+    # One step that survives the crash and always handles the timeout is enough, unless it also needs a message.
     if any(step.action.message is None and step.always_handles(timer) for step in others):
         return []
+    # The surviving steps can handle a timeout only if they both test the timer and set it.
     if not any(step.reads(timer) for step in others) or not any(step.writes(timer) for step in others):
         return blocked
     # A step that only starts or cancels the timer, or that needs time to be left, handles no timeout.
