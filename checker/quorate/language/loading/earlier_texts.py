@@ -3,6 +3,10 @@
 Stored searches and baselines identify a model by its code, so after an upgrade they need the earlier *text*, or source.
 A package of models keeps the modules that have changed since a release in `earlier_texts/RELEASE/`, under their import
 paths. Any other module is read from the folder of the next release that has it, or else from the current package.
+
+A class is bound to its bases and helpers when its definition runs, so the current class cannot be converted. Instead,
+its definition runs again while the earlier files stand in for the current modules (`_with_modules_swapped`). For a
+class in a module, that is a fresh import. For one in the running script, it is `_rerun_definitions`.
 """
 
 import ast
@@ -46,15 +50,18 @@ def _load_earlier_models(model: type[Model]) -> tuple[type[Model], ...]:
     models = []
     files: dict[str, Path] = {}
     for folder in _release_folders(model):
+        # The releases go from newest to oldest, so each inherits the files that it lacks from the later ones.
         files |= {_module_name(file.relative_to(folder)): file for file in folder.rglob("*.py")}
         if files.keys().isdisjoint(sys.modules):
-            continue
+            continue  # No changed module is in use.
         label = f"{_shipped_name(model)} as Quorate {folder.name} shipped it"
         for module in _exporters(declared):
             target = module.__name__ if is_shipped(declared) else str(module.__file__)
-            with contextlib.suppress(QuorateError, KeyError), _importing(files, model):
-                names = _redefine(module) if module.__name__ == "__main__" else vars(find_module(target))
-                earlier = _with_faults_of(model, declared, names[declared.__name__])
+            # A text does not fit if the module fails to load with it, or then lacks the class.
+            with contextlib.suppress(QuorateError, KeyError), _with_modules_swapped(files, model):
+                is_script = module.__name__ == "__main__"
+                namespace = _rerun_definitions(module) if is_script else vars(find_module(target))
+                earlier = _with_faults_of(model, declared, namespace[declared.__name__])
                 earlier._earlier_text = label
                 models.append(earlier)
     return tuple(models)
@@ -62,10 +69,10 @@ def _load_earlier_models(model: type[Model]) -> tuple[type[Model], ...]:
 
 def kept_parameters(model: Model, earlier: type[Model]) -> dict[str, Any]:
     """Return the parameter values of a model, without the defaults of those that its `earlier` class lacks."""
-    known = earlier._meta.settable_parameters()
+    settable = earlier._meta.settable_parameters()
     defaults = {name: constant_to_data(param.default) for name, param in model._meta.parameters().items()}
     values = model._meta.parameter_values
-    return {name: value for name, value in values.items() if name in known or value != defaults.get(name)}
+    return {name: value for name, value in values.items() if name in settable or value != defaults.get(name)}
 
 
 def is_shipped(cls: type) -> bool:
@@ -112,22 +119,27 @@ def _shipped_name(model: type[Model]) -> str:
     return next((names[place] for place in places if place in names), model.__name__)
 
 
-def _redefine(script: ModuleType) -> dict[str, Any]:
-    """Return the globals of a script after repeating only its definitions, because the rest must not run twice."""
-    file, names = str(script.__file__), dict(vars(script))
+def _rerun_definitions(script: ModuleType) -> dict[str, Any]:
+    """Return a copy of a script's globals, in which its imports, functions and classes have been defined again.
+
+    Its classes then derive from the earlier text. Importing the script would also repeat its effects, including the
+    check that is running. Its other globals keep their present values.
+    """
+    file = str(script.__file__)
+    namespace = dict(vars(script))
     definitions = list(filter(_is_definition, parse_file(file).tree.body))
     try:
-        exec(compile_source(ast.Module(definitions, []), file), names)
+        exec(compile_source(ast.Module(definitions, []), file), namespace)
     except ImportError, AttributeError:
         # The script uses a name that the earlier text lacks.
         return {}
-    return names
+    return namespace
 
 
 def _is_definition(statement: ast.stmt) -> bool:
     match statement:
         case ast.Assign(value=ast.Attribute(value=ast.Name())):
-            # An alias, such as `Role = RaftPaper.Role`.
+            # An alias, such as `Role = RaftPaper.Role`, would otherwise still refer to the current text.
             return True
     return isinstance(statement, ast.Import | ast.ImportFrom | ast.FunctionDef | ast.ClassDef)
 
@@ -143,25 +155,30 @@ def _with_faults_of(model: type[Model], declared: Any, earlier: type[Model]) -> 
 
 
 @contextlib.contextmanager
-def _importing(files: Mapping[str, Path], model: type[Model]) -> Iterator[None]:
-    """Import the shipped and the user's modules anew, with `files` in their place, and restore them on exit."""
+def _with_modules_swapped(files: Mapping[str, Path], model: type[Model]) -> Iterator[None]:
+    """Make imports load the shipped and the user's modules anew, from `files` where it has them.
+
+    Python would reuse a module in `sys.modules`, and even an unchanged one may refer to classes of the current text.
+    So all are unloaded. They are restored on exit, because the rest of the process uses the current classes.
+    """
 
     def unload() -> dict[str, ModuleType]:
         names = [*files, *(cls.__module__ for cls in user_classes(model))]
         loaded = dict(sys.modules)
         names += [name for name in loaded if is_user_file(getattr(loaded[name], "__dict__", {}).get("__file__"))]
+        # A package refers to its submodules, so it is unloaded whole. Quorate stays: both texts share its `Model`.
         packages = {name.partition(".")[0] for name in names} - {*QUORATE_PACKAGES, "__main__"}
         return {name: sys.modules.pop(name) for name in loaded if name.partition(".")[0] in packages}
 
     finder = _EarlierTextFinder(files)
-    saved = unload()
+    current_modules = unload()
     sys.meta_path.insert(0, finder)
     try:
         yield
     finally:
         sys.meta_path.remove(finder)
         unload()
-        sys.modules.update(saved)
+        sys.modules.update(current_modules)
 
 
 @dataclass(frozen=True)
