@@ -232,4 +232,4 @@ $(PYODIDE):
 $(FOR_IT): | $(RUNTIME)
 	@$(BIN)/python -m pip --disable-pip-version-check --quiet install --target $@ --no-deps --only-binary :all: \
 		--python-version 3.14 --platform any --platform pyemscripten_2026_0_wasm32 \
-		z3-solver==5.3.3.0 hypothesis==6.179.0 sortedcontainers==2.4.0 $(LOGGED)
+		z3-solver==5.3.3.0 hypothesis==6.187.2 sortedcontainers==2.4.0 $(LOGGED)

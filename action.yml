@@ -25,7 +25,7 @@ runs:
         python -m pip install --quiet --constraint "$GITHUB_ACTION_PATH/constraints.txt" "$GITHUB_ACTION_PATH"
     - name: Restore the cache
       id: cache
-      uses: actions/cache/restore@v5
+      uses: actions/cache/restore@v6
       with:
         path: ${{ runner.temp }}/quorate-cache
         # An entry cannot be overwritten, so each run saves its own and restores the newest.
@@ -128,13 +128,13 @@ runs:
       if: >-
         ${{ !cancelled() && github.event_name != 'pull_request_target'
         && github.ref == format('refs/heads/{0}', github.event.repository.default_branch) }}
-      uses: actions/cache/save@v5
+      uses: actions/cache/save@v6
       with:
         path: ${{ runner.temp }}/quorate-cache
         key: ${{ steps.cache.outputs.cache-primary-key }}
     - name: Upload the report
       if: ${{ !cancelled() }}
-      uses: actions/upload-artifact@v6
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact }}
         path: quorate-out/suite

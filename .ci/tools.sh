@@ -52,7 +52,7 @@ need_test_programs() {
     need fish
     compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || apt_install postgresql
     [[ -x /usr/sbin/mariadbd ]] || need mariadbd mariadb-server-core
-    need_from_npm quint @informalsystems/quint@0.35.0
+    need_from_npm quint @informalsystems/quint@0.35.1
 }
 
 need_etcd() {

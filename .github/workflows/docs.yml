@@ -28,7 +28,7 @@ jobs:
       # The site includes the playground only if the playground is built first.
       - run: make playground site PYTHON=python
       - run: test -f build/site/playground/index.html
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: site
           path: build/site
