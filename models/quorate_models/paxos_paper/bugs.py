@@ -102,7 +102,7 @@ class CountsAcrossProposals(PaxosPaper):
 class PromisesBeforeSaving(with_faults(PaxosPaper, crash={"Acceptor": 1})):  # type: ignore[misc]
     """An acceptor sends its promise before it saves it, so a crash between the two breaks the promise."""
 
-    down: set  # added by with_faults
+    down: set[object]  # added by with_faults
     expected = violates(
         "agreement",
         found_at={"acceptors": 1, "learners": 1, "ballots": 2},

@@ -153,7 +153,7 @@ class WaitsAfterRestart(Stable):
 class VotesBeforeSaving(with_faults(RaftPaper, crash=1)):  # type: ignore[misc]
     """A server sends its vote before it persists votedFor, so it can vote again after a crash between the two."""
 
-    down: set  # added by with_faults
+    down: set[object]  # added by with_faults
     expected = violates(
         "election_safety",
         found_at={"max_term": 1, "max_log": 0},
