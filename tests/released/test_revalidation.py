@@ -49,6 +49,7 @@ def contents(folder):
 
 
 @pytest.mark.slow_after_first
+@pytest.mark.never_demoted
 @pytest.mark.parametrize("name", REFUSED)
 def test_wrong_search_is_refused_and_kept(name, tmp_path):
     model = unpack(name, tmp_path)

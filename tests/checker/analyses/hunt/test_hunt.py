@@ -63,6 +63,7 @@ def test_the_plan_raises_each_parameter_and_repeats_no_search():
     assert max(values["nodes"] for values in plan) == 2, "3 is the maximum, and has been searched"
 
 
+@pytest.mark.never_demoted
 def test_a_violation_one_step_beyond_the_searched_bounds_is_found():
     result = hunt(ModelBuild(Rounds), FREE, [{"max_round": 2}], deadline=Deadline(600, never))
     assert result.violation.parameters["max_round"] == 3

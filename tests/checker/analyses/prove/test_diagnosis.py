@@ -1,11 +1,12 @@
 """The diagnosis of a failed proof. Each model is small enough to verify the expected finding by hand."""
 
 import inspect
+from enum import Enum
 
 import pytest
 
 import quorate
-from quorate import Bool, History, Int, Model, Node, Param, Set, action, invariant, require, within
+from quorate import Bool, History, Int, Map, Model, Node, Param, Set, action, invariant, require, within
 from quorate.data.obligations import Finding
 from quorate.data.verdict import Inconclusive, Proved, Violated
 
@@ -136,6 +137,7 @@ def only_obligation(result):
     return obligation
 
 
+@pytest.mark.never_demoted
 def test_a_false_lemma_is_named_with_its_action_and_a_shortest_trace():
     result = quorate.prove(LoadsEarly, workers=1, generalize=False)
     obligation = only_obligation(result)
@@ -145,6 +147,51 @@ def test_a_false_lemma_is_named_with_its_action_and_a_shortest_trace():
     assert isinstance(result.verdict, Inconclusive)
     assert result.complete_search.properties == ("fires_only_when_armed",)
     assert not result.complete_search.is_bounded
+
+
+class Role(Enum):
+    BACKUP = 0
+    LEADER = 1
+
+
+@invariant
+def leases_are_valid(m):
+    return all(m.has_lease[p] for p in m.Peer)
+
+
+class Leases(Model):
+    """A backup may drop its lease, so the lemma is true only of leaders. That is all that `serve` needs."""
+
+    Peer = Node(2)
+    role = Map(Peer, Role, init=Role.BACKUP)
+    has_lease = Map(Peer, Bool(), init=True)
+    is_stale = Bool(init=False)
+    lemmas = [leases_are_valid]
+
+    @action(p=Peer)
+    def drop(self, p):
+        require(self.role[p] == Role.BACKUP)
+        self.has_lease[p] = False
+
+    @action(p=Peer)
+    def lead(self, p):
+        require(self.has_lease[p])
+        self.role[p] = Role.LEADER
+
+    @action(p=Peer)
+    def serve(self, p):
+        require(self.role[p] == Role.LEADER)
+        self.is_stale = not self.has_lease[p]
+
+    @invariant
+    def never_stale(self):
+        return not self.is_stale
+
+
+@pytest.mark.never_demoted
+def test_a_lemma_that_is_false_in_one_role_gets_a_guard():
+    [edit] = quorate.prove(Leases, workers=1, generalize=False).diagnosis.guards
+    assert edit.text == "    return all(m.has_lease[p] for p in m.Peer if m.role[p] == Role.LEADER)"
 
 
 @pytest.mark.slow

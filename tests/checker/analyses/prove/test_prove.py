@@ -468,6 +468,7 @@ def test_proof_succeeds_when_model_is_too_wide_to_search():
 # -- bounded model checking
 
 
+@pytest.mark.never_demoted
 def test_bmc_finds_shortest_counterexample():
     class Fails(Steps):
         @invariant
