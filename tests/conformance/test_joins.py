@@ -271,3 +271,34 @@ def test_a_send_that_only_an_omitted_guard_gives_room_does_not_pass(tmp_path, mo
 def test_code_in_cpython_that_reads_the_network_stops_joins(check_ordered):
     result = check_ordered("auto", first="assert len(repr(len(self.net))) < 2")
     assert result.exit_code == Exit.ASSERTION
+
+
+FULL_BAG = """\
+from quorate import *
+
+
+class FullBag(Model):
+    Put = Message(number=Int(0, {top}))
+    net = Network(Put, duplicates=False, capacity=2, when_full="prune")
+    is_odd = Bool(init=False)
+
+    @action(number=Int(0, {top}))
+    def put(self, number):
+        self.net.send(self.Put(number=number))
+
+    @receive(Put)
+    def on_put(self, m):
+        self.is_odd = m.number % 2 == 1
+
+    @invariant
+    def is_boolean(self):
+        return self.is_odd in (True, False)
+"""
+
+
+def test_a_network_with_nearly_all_messages_stays_within_the_buffers(tmp_path):
+    """Regression: such a network has room for more places than `NetworkJoin.present` has bits."""
+    (tmp_path / "full_bag.py").write_text(FULL_BAG.format(top=890))
+    with exact_search(find_model(str(tmp_path / "full_bag.py"))()) as exact, closing(run_joins(exact)) as space:
+        assert space.is_complete
+        space.conclude(None)

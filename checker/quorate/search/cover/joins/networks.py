@@ -125,7 +125,8 @@ class NetworkJoin:
     def finish(self, source: JoinedNetwork) -> bool:
         """Join the pairs, and return True if the target has grown. A pair stays apart if, on each side, it is apart or
         one of its messages is absent."""
-        words = self.target.stride - 1
+        # The target's room can exceed the number of all messages, for which `present` is allocated.
+        words = (self.target.count + 63) // 64
         for word in range(words):
             for bit in set_bits(self.present[word]):
                 place = 64 * word + bit
