@@ -140,6 +140,31 @@ def test_a_deadlock_that_no_single_order_causes_is_inconclusive():
     assert check(Dispatches, properties=[], deadlock=True).verdict.why == NeedsLuck(("run", "run_other"))
 
 
+class TrapOfTwoOrders(Model):
+    """Place 1 is reached only if 1 comes first, and is a trap only if 2 comes first."""
+
+    pending = Set(Int(1, 2), init={1, 2})
+    place = Int(0, 2, init=0)
+
+    @action
+    def start(self):
+        require(self.place == 0)
+        self.place = next(iter(self.pending))
+
+    @action
+    def finish(self):
+        require(self.place == 1 and next(iter(self.pending)) == 1)
+        self.place = 2
+
+    @recoverable
+    def can_finish(self):
+        return self.place == 2
+
+
+def test_the_path_to_a_trap_needs_the_order_that_closes_it():
+    assert isinstance(check(TrapOfTwoOrders).verdict.why, NeedsLuck)
+
+
 class Drains(Model):
     Worker = Node(3)
     idle = Set(Worker, init=set(Worker))

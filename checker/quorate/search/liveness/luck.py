@@ -5,6 +5,7 @@ real (see `execution/pick_orders.py`), and without such an order the verdict is 
 """
 
 import functools
+import itertools
 from collections.abc import Sequence
 
 import numpy as np
@@ -24,9 +25,9 @@ from quorate.search.liveness.graph import FairnessTable, StateMask
 from quorate.search.liveness.lasso import bfs_path
 from quorate.search.liveness.lasso_replay import LassoReplay
 
-MAX_LASSOS = 32
+MAX_LASSOS = MAX_TRAPS = 32
 MAX_EXITS = 500
-"""The numbers of lassos, and of states with a step toward the goal, for which CPython looks for an order."""
+"""The numbers of lassos, of traps, and of states with a step toward the goal, for which CPython looks for an order."""
 
 
 class LuckChecker:
@@ -74,14 +75,16 @@ class LuckChecker:
         # The last components come first, so that the limit leaves some states with all their descendants.
         order = graph.find_sccs(~recovering)
         exits = order[has_exit[order]][:MAX_EXITS].tolist()
-        has_exit[self._closable_exits(exits, recovering)] = False
+        closed, orders = self._closable_exits(exits, recovering)
+        has_exit[closed] = False
 
         may_escape = has_exit | ((graph.live & np.uint8(StateFlags.PRUNED)) != 0)
         _, escaping = graph.with_targets(is_exit, NO_TARGET).backward_reachable(goal, may_escape)
         trapped = ~recovering & ~escaping
-        if not trapped.any():
+        paths = (bfs_path(graph, state) for state in np.flatnonzero(trapped)[:MAX_TRAPS].tolist())
+        path = next((path for path in paths if self._can_follow(path, orders)), None)
+        if path is None:
             return Inconclusive(NeedsLuck(picking_actions(self.model, map(self._decode, exits))))
-        path = bfs_path(graph, int(np.argmax(trapped)))
         trace = self.replay.unrecoverable_trace(prop, path, graph.count_states(trapped))
         return Violated(
             with_unlucky_picks(trace, self.model, (self._decode(state) for state in exits if trapped[state]))
@@ -110,8 +113,8 @@ class LuckChecker:
             if goal.sum() == reached.sum():
                 return goal
 
-    def _closable_exits(self, states: list[int], recovering: StateMask) -> NDArray[np.int64]:
-        """Return some of the states, such that under one order of the sets none has a step into `recovering`."""
+    def _closable_exits(self, states: list[int], recovering: StateMask) -> tuple[NDArray[np.int64], SetOrders]:
+        """Return some of the states, and the orders of the sets under which none has a step into `recovering`."""
         graph = self.graph
         orders = SetOrders.of(self.model)
         closed = []
@@ -122,7 +125,14 @@ class LuckChecker:
             if closing := orders.without_step([self._decode(state)], functools.partial(_leads_into, exits)):
                 orders = closing
                 closed.append(state)
-        return np.array(closed, np.int64)
+        return np.array(closed, np.int64), orders
+
+    def _can_follow(self, path: tuple[int, ...], orders: SetOrders) -> bool:
+        """Return True if one of the `orders` allows every step of a path."""
+        for source, target in itertools.pairwise(map(self._decode, path)):
+            self.graph.poll()
+            orders = orders.with_step(source, functools.partial(_leads_into, {target}, source))
+        return bool(orders)
 
     def _decode(self, state: int) -> State:
         return self.replay.replay.decode(self.graph.search.store.state(state))
