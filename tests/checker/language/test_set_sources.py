@@ -193,6 +193,12 @@ def test_a_constant_keeps_one_order_and_its_identity():
     assert outcomes(load(body, "S = {1, 2}\nMARK = object()\nHELD = [S, MARK]")()) == {1}
 
 
+def test_an_element_that_a_loop_has_skipped_stays_before_the_others():
+    body = "seen = []\nfor n in self.group:\n    if n == 1 or 1 in seen:\n        seen.append(n)\n"
+    # If 1 comes first, the loop sees both elements. If 2 comes first, it sees only 1.
+    assert outcomes(load(body + "self.x = len(seen) + next(iter(self.group))")()) == {3}
+
+
 def test_a_script_keeps_its_constants_and_can_change_them():
     model = load("self.x = head(S)", "S = [{1}]")
     check(model).assert_holds()

@@ -57,16 +57,18 @@ def pick_first(source: Any, candidates: Iterable[int]) -> int:
 def picked_elements(source: Any, elements: list[Any], select: Comprehension | None) -> Iterator[Any]:
     remaining = set(range(len(elements)))
     rejected: set[int] = set()
+    last = -1
     while True:
         candidates = {position for position in sorted(remaining) if _may_pass(select, elements[position])}
-        # The loop may have skipped an element before its body made that element pass the filter.
-        skipped = {position for position in sorted(candidates & rejected) if pick_first(None, (0, 1))}
+        # The loop may have skipped an element before its body made that element pass the filter. It has done so
+        # exactly if the element precedes the last one that it has taken.
+        skipped = {other for other in sorted(candidates & rejected) if pick_first(source, (last, other)) == other}
         rejected = remaining - candidates
         if candidates == skipped:
             return
-        position = pick_first(source, sorted(candidates - skipped))
-        remaining -= {position, *skipped}
-        yield elements[position]
+        last = pick_first(source, sorted(candidates - skipped))
+        remaining -= {last, *skipped}
+        yield elements[last]
 
 
 def _may_pass(select: Comprehension | None, element: Any) -> bool:
