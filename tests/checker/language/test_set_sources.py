@@ -208,6 +208,14 @@ def test_a_script_keeps_its_constants_and_can_change_them():
     check(model).assert_violates("ok")
 
 
+def test_a_script_can_rename_the_key_of_a_constant_set():
+    model = load('self.x = 1 + len(S.get("new", ()))', 'S = {"old": {1}}')
+    check(model).assert_holds()
+    table = sys.modules[model.__module__].S
+    table["new"] = table.pop("old")
+    check(model).assert_violates("ok")
+
+
 @pytest.mark.parametrize(
     ("constants", "name"), [("S = {1}", "S"), ("class Config:\n    S = {1}", "Config.S"), ("S = [{1}]", "S[0]")]
 )

@@ -52,7 +52,7 @@ def copy_constants(constants: list[Any]) -> None:
     enums: Iterator[Any] = (item for item in constants if isinstance(item, enum.EnumType))
     objects = reachable([*constants, *(vars(member) for kind in enums for member in kind.__members__.values())], _parts)
     known = [_COPIES[id(item)] for item in objects if id(item) in _COPIES]
-    if any(list(map(id, entry.parts)) != list(map(id, _parts(entry.original))) for entry in known):
+    if any(list(map(id, entry.parts)) != list(map(id, _snapshot(entry.original))) for entry in known):
         for entry in known:
             del _COPIES[id(entry.original)]
     _COPIES.update(_new_copies(objects))
@@ -138,7 +138,7 @@ def _new_copies(objects: list[Any]) -> dict[int, _Copy]:
     for holder in holders:
         copied = memo.get(id(holder), holder)
         has_failed = any(map(_is_set_source, reachable([copied], _parts)))
-        copies[id(holder)] = _Copy(holder, _parts(holder), None if has_failed else copied)
+        copies[id(holder)] = _Copy(holder, _snapshot(holder), None if has_failed else copied)
     return copies
 
 
@@ -156,6 +156,11 @@ def _copy(holder: Any, convert: Callable[[Any], Any]) -> Any:
         case BuiltinMethodType() | MethodWrapperType():
             return getattr(convert(holder.__self__), holder.__name__)
     return convert(holder)
+
+
+def _snapshot(value: Any) -> list[Any]:
+    """Return the parts of an object, with the keys of a dict, which the garbage collector omits if all are strings."""
+    return [*_parts(value), *(dict.keys(value) if isinstance(value, dict) else ())]
 
 
 def _parts(value: Any) -> list[Any]:
