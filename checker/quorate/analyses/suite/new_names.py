@@ -51,6 +51,11 @@ def is_renamed_source(old: bytes, new: bytes, names: Mapping[str, str]) -> bool:
         if any(used.issuperset(pair) for pair in names.items()):
             return False
     former = {after: before for before, after in names.items()}
+    constants = (node.value for node in ast.walk(ast.parse(new)) if isinstance(node, ast.Constant))
+    strings = {value for value in constants if isinstance(value, str)}
+    # Likewise, two strings that were equal may now differ.
+    if len({with_new_names(string, former) for string in strings}) < len(strings):
+        return False
     return _code_of(old) == with_new_names(_code_of(new), former)
 
 

@@ -6,6 +6,7 @@ import pytest
 from git_projects import commit_project, edit_model, git
 
 from quorate import check, run_suite
+from quorate.analyses.suite.new_names import is_renamed_source
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
 
@@ -231,3 +232,10 @@ def test_a_project_that_the_process_loaded_earlier_does_not_affect_a_renaming(tm
     find_model("unrelated_counter:Counter")
     rename({"top": "limit"})
     run_suite(workers=1).assert_verified()
+
+
+@pytest.mark.parametrize(("compared", "is_renaming"), [("done", True), ("ready", False)])
+def test_a_string_must_be_renamed_at_all_its_uses(compared, is_renaming):
+    source = "{0} = 1\nphase = '{0}'\nis_over = phase == '{1}'\n"
+    old, new = source.format("ready", "ready"), source.format("done", compared)
+    assert is_renamed_source(old.encode(), new.encode(), {"ready": "done"}) == is_renaming
