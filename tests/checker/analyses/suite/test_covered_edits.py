@@ -238,3 +238,9 @@ def test_a_change_that_two_checks_share_is_stated_once(after):
     [change] = after(("self.seen = True", unreached), model=model, suite=suite).changes
     assert len(change.checks) == 2
     assert change.lines.count("the steps of merge changed") == 1
+
+
+def test_exchanged_targets_of_a_loop_are_an_edit_that_must_run(after):
+    loop = "for a, b in [(0, 1)]:\n                self.seen = a < b"
+    model = MODEL.replace("self.seen = True", f"self.seen = True\n        if self.is_broken:\n            {loop}")
+    assert after(("for a, b", "for b, a"), model=model).changes

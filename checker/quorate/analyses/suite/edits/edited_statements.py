@@ -53,9 +53,12 @@ def _statements(
         defaults = source.fingerprint("", (function.code.__defaults__, function.code.__kwdefaults__)).digest
         for node, context in _nested(function.tree, (defaults,)):
             is_arm = isinstance(node, ast.expr)
-            head = _head(node)
-            constants, _ = source.own_fingerprint(CodeSlice(function.code, (head,)))
-            yield (node_span(node, path), is_arm), (context, ast.dump(head), constants.digest)
+            constants, _ = source.own_fingerprint(CodeSlice(function.code, (_head(node),)))
+            yield (node_span(node, path), is_arm), (context, _head_text(node), constants.digest)
+
+
+def _head_text(node: ast.stmt | ast.expr) -> str:
+    return ast.dump(_head(node)) + (ast.dump(node.target) if isinstance(node, ast.For) else "")
 
 
 def _head(node: ast.stmt | ast.expr) -> ast.stmt:
@@ -73,7 +76,7 @@ def _nested(node: ast.AST, context: Context) -> Iterator[tuple[ast.stmt | ast.ex
     if isinstance(node, ast.match_case):
         context = (*context, ast.dump(node.pattern), ast.dump(node.guard or ast.Pass()))
     elif isinstance(node, ast.stmt) and _head(node) is not node:
-        context = (*context, ast.dump(_head(node)))
+        context = (*context, _head_text(node))
     for block in ("body", "orelse", "cases"):
         for child in getattr(node, block, ()):
             is_text = isinstance(child, ast.Expr) and isinstance(child.value, ast.Constant)
