@@ -11,6 +11,7 @@ from quorate import run_suite
 from quorate.analyses.prove.workers import SolverProcessPool
 from quorate.analyses.suite.run import SuiteObserver
 from quorate.data.errors import Exit
+from quorate.host import result_folder
 
 MODEL = """
 from pathlib import Path
@@ -200,6 +201,19 @@ def test_a_cache_inside_the_project_supplies_no_result(monkeypatch):
     monkeypatch.setattr("quorate.host.result_folder.default_cache_dir", lambda: Path("cache"))
     run()
     assert not any(reused(run()))
+
+
+@pytest.mark.parametrize("case", ["no home", "submodule"])
+def test_no_project_around_a_source_can_hold_the_cache(monkeypatch, case):
+    Path(".git").mkdir(exist_ok=True)
+    Path("inner").mkdir()
+    if case == "submodule":
+        Path("inner/.git").touch()
+    else:
+        monkeypatch.setattr("os.path.expanduser", lambda path: path)
+    monkeypatch.setattr(result_folder, "default_cache_dir", lambda: Path("cache"))
+    monkeypatch.setattr(result_folder, "ResultStore", lambda folder, _: folder)
+    assert result_folder.open_results([Path("inner/m.py")], is_fresh=False) is None
 
 
 class Order(SuiteObserver, list):
