@@ -1,5 +1,6 @@
 """Code generation for picks. A step runs once for each candidate, and not for each value of the hidden argument.
 
+A *pick*, such as `next(iter(s))`, takes any element of a set. `compiler/lowering/picks.py` makes it an argument.
 The guard of a pick assigns its argument, and reports the number of candidates to a loop around the step. So a step that
 does not reach the guard runs once.
 """

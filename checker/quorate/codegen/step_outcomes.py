@@ -1,6 +1,6 @@
 """The outcomes of a step that picks, one for each candidate.
 
-The implementation picks, and not the scheduler. So a step is *lucky*, and no verdict may rely on it, if some candidate
+The implementation picks, and not the scheduler. So a step is *lucky*, and no pass may rely on it, if some candidate
 disables it. For fairness and `@recoverable` it is also lucky if some candidate changes nothing.
 """
 

@@ -5,8 +5,8 @@ checks of its successor. The result of a lookup is a `StubResult`, or else the a
 
     count, (length, ending, kept bits of each word, new bits of each word, (effect number, operand words...)...)...
 
-An ending is an `Ending`, plus the position of a site among those of the stub. The numbers beyond the stub's effects
-stand for its send sites, and have no operands.
+An ending is an `Ending`, or `FAILED + n` for a step that is pruned at the stub's site `n`. An effect is a compiled
+update of a network. The numbers beyond the stub's effects mark its send sites as covered, and have no operands.
 """
 
 from collections.abc import Iterator

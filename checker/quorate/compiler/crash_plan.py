@@ -1,6 +1,6 @@
 """The choice of the steps that an injected crash can interrupt, from the IR of one model instance.
 
-The durable writes between two sends are one atomic write. If none follows a send, a crash inside the step equals a
+The durable writes between two sends are assumed to be atomic. If none follows a send, a crash inside the step equals a
 crash before or after it, together with the loss of messages. Such a step needs no interruption, but the argument fails
 on a reliable network.
 

@@ -19,7 +19,7 @@ from quorate.language.state import State, Transition
 from quorate.language.transform.generated_steps import step_label
 
 MAX_ORDERS = 256
-"""Forgetting the other orders can only leave a real failure unconfirmed."""
+"""Forgetting the other orders can only leave a real failure unconfirmed, and the verdict inconclusive."""
 
 type PartialOrder = frozenset[Precedence]
 type Runs = Sequence[tuple[PartialOrder, Transition | None]]

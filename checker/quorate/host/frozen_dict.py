@@ -1,4 +1,7 @@
-"""The built-in `frozendict`, which the playground's Python 3.14 lacks. No value there can have that type."""
+"""The built-in `frozendict`, which the browser playground's Python 3.14 lacks.
+
+There the name is an alias of `dict`, so a test for it must treat a `dict` alike.
+"""
 
 import sys
 

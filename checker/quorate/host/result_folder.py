@@ -10,7 +10,8 @@ from quorate.host.cache import ResultStore, default_cache_dir
 def open_results(sources: Iterable[Path], *, is_fresh: bool) -> ResultStore:
     """Return the store for results about the files `sources`.
 
-    Nothing is stored if the cache is inside their project, where a commit could forge results.
+    Nothing is stored if the cache is inside their project, where a commit could forge results. A project that contains
+    the home directory is exempt, since the default cache is there.
     """
     cache = default_cache_dir().resolve()
     home = Path(os.path.expanduser("~"))  # noqa: PTH111 - `Path.home` raises if there is none

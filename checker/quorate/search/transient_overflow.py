@@ -2,7 +2,8 @@
 
 Such a step is legal, but compiled code has no room for the value and reports an error. Whether a reachable step does
 this is known only once a search takes it. The action then counts as code that does not compile, and the search starts
-again. A model without such a step loses nothing, whereas a static test would cost many their proofs.
+again. A model without such a step loses nothing, whereas a static test would also deny the IR, and so proofs, to many
+models that never overflow.
 """
 
 import functools

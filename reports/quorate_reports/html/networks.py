@@ -9,7 +9,7 @@ from quorate_reports.text.values import printable
 
 
 def describe_networks(model: Model | None) -> list[str]:
-    """Return a sentence for each network. None rules out a fault, because an action of the model may add one."""
+    """Return a sentence for each network. No sentence rules out a fault, because an action may add one."""
     variables = {} if model is None else model._meta.variables
     networks = {name: kind for name, kind in variables.items() if isinstance(kind, NetworkType)}
     lines = []

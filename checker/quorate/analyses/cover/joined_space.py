@@ -2,6 +2,9 @@
 
 If guards read a network, joins run on a *relaxed* model that lacks them. The kernel, the initial states and the result
 are always those of the declared model.
+
+Decision 33 has the algorithm. It stores one over-approximate network for each *key*, a state without its messages. The
+*second opinion* tests that the stored networks include the states of random walks of the declared model.
 """
 
 from collections import Counter
@@ -44,6 +47,7 @@ KEYS_PER_STRIDE = 50_000
 
 
 def unbounded_system(model: Model, system: ir.System) -> ir.System:
+    """Omit network bounds and duplicate deliveries. The engine applies capacities and duplicates to queues."""
     return without_network_bounds(system, {a.name for a in system.actions if is_duplicate_delivery(model, a.name)})
 
 
@@ -97,6 +101,7 @@ class JoinedSpace(CoveredSpace):
         self.phase = "concluded"
         if not self.is_complete:
             raise UsageError("they cannot rule out a violation")
+        # Even joins have never found room in a queue for this send.
         # The send may be one that no run reaches, so only another search can call the check inconclusive.
         if (unexplored := find_always_pruned_send(self.model, self.send_coverage())) is not None:
             raise UsageError(describe_reason(unexplored))
@@ -169,8 +174,10 @@ class JoinedSpace(CoveredSpace):
     # -- counts, by the actions, sites and constraints of the declared model
 
     def _fired(self) -> list[int]:
+        """Return a count for each action, which is 0 only if it never fires. It is not a number of steps."""
         own = self.plan.system.actions
         counts = Counter(own[effect.action].name for effect in self.cover.engine.prober.effects[:])
+        # The first entry stands for no message.
         has_messages = len(self.cover.engine.parts.messages) > 1
         names = {action.name for action in own}
         # Losses and duplicates are not steps of this search.
@@ -188,6 +195,7 @@ class JoinedSpace(CoveredSpace):
         return [int(site.kind == "within" and site.span in spans) for site in system.sites]
 
     def _dropped(self) -> list[int]:
+        """Count the keys that each constraint has dropped. One that reads a network is assumed to drop some."""
         pairs = zip(self.kernel.system.constraints, self.cover.engine.store.dropped[:], strict=True)
         return [count or int(self._reads_network(constraint)) for constraint, count in pairs]
 

@@ -20,7 +20,7 @@ def describe_edits(checks: Iterable[tuple[CheckOutcome, CheckRecord, EditFinding
 
 
 def new_properties(outcome: CheckOutcome, record: CheckRecord) -> list[str]:
-    """Return the properties that a check has decided, and that its record has under no name."""
+    """Return the properties that have passed a check, and that its record has under no name."""
     if not record.claims:
         return []
     current = claims_record(outcome, record)

@@ -1,7 +1,8 @@
 """The replacement of picks from a set with hidden arguments of the action (`ir.Pick`).
 
-Every pick is lowered to `items[0]`, where the list `items` has the order of a set. This pass replaces that with a new
-argument, and the guard that the argument is in `items`. An empty list still fails, so the guard admits some value.
+Every pick, such as `next(iter(s))`, is lowered to `items[0]`, where the list `items` has the order of a set. This pass
+replaces that with a new argument, and the guard that the argument is in `items`. An empty list fails before the guard,
+so the guard never disables the step.
 
 Python's picks from one set agree, but two arguments need not. So a path may pick only once from sets of one type.
 """

@@ -36,7 +36,7 @@ def has_monitor(model: Model) -> bool:
 
 
 def without_idle_calls(model: Model, function: ast.FunctionDef) -> ast.FunctionDef:
-    """Return a function without the statements that only feed an omitted monitor."""
+    """Return a function without the statements that only feed an omitted monitor. It is compared, but never run."""
     idle: Collection[str] = getattr(type(model), "_idle_methods", ())
     if not idle:
         return function

@@ -2,6 +2,9 @@
 
 The originals stay as they are, because the compiler, the fingerprints and the user's other code read them. The garbage
 collector finds the sets in a constant and `deepcopy` rebuilds it, so no list names the objects that can hold a set.
+
+A set *picks* its order if a search tries every order of its elements (`types/unordered.py`). Instrumented model code
+calls the hooks `constant` and `created` on each value that may be a set (`runtime/set_sources.py`).
 """
 
 import copy
@@ -35,7 +38,7 @@ ATOM_CLASSES = frozenset({bool, int, NoneType, NodeValue})
 
 
 class _Copy(NamedTuple):
-    """The `copied` form of an `original`, which then had these `parts`. It is None if the object cannot be copied."""
+    """The `copied` form of an `original`, or None if it cannot be copied, and the `parts` that it then had."""
 
     original: Any
     parts: list[Any]
@@ -65,6 +68,7 @@ def _wrap_default_factories(cls: type) -> None:
     """Let the generated `__init__` of a dataclass create sets that pick, since `__post_init__` may read them."""
     for base in filter(dataclasses.is_dataclass, cls.__mro__):
         factories = [field.default_factory for field in dataclasses.fields(base) if callable(field.default_factory)]
+        # That method has the factories in its closure. Outside a step, the wrapper returns their results unchanged.
         for cell in getattr(vars(base).get("__init__"), "__closure__", None) or ():
             if any(cell.cell_contents is factory for factory in factories):
                 cell.cell_contents = functools.partial(_default_value, cell.cell_contents)
@@ -122,8 +126,9 @@ def _new_copies(objects: list[Any]) -> dict[int, _Copy]:
     if not any(map(_is_set_source, objects)):
         return {}
     reached = [reachable([item], _parts) for item in objects if id(item) not in _COPIES]
-    # An object reaches more than its parts do, so they precede it.
+    # Each list starts with its root. Outside a cycle, an object reaches more than its parts do, so they precede it.
     holders = [parts[0] for parts in sorted(reached, key=len) if any(map(_is_set_source, parts))]
+    # `deepcopy` returns the entry in its memo for an object, and so copies only the holders, which have none.
     memo = {id(item): copy_of(item) for item in objects}
     for holder in holders:
         del memo[id(holder)]
@@ -137,6 +142,7 @@ def _new_copies(objects: list[Any]) -> dict[int, _Copy]:
     copies = {}
     for holder in holders:
         copied = memo.get(id(holder), holder)
+        # This test makes the copy safe, whatever a cycle or a `__deepcopy__` has done: no plain set may remain.
         has_failed = any(map(_is_set_source, reachable([copied], _parts)))
         copies[id(holder)] = _Copy(holder, _snapshot(holder), None if has_failed else copied)
     return copies
@@ -146,6 +152,7 @@ def _copy(holder: Any, convert: Callable[[Any], Any]) -> Any:
     """Copy an object. `deepcopy` would keep the class of a set, and cannot rebuild a proxy or a built-in method."""
     match holder:
         case set():
+            # This fills the copy in the memo, which the last line then returns.
             set.__init__(convert(holder), as_picking(holder, convert))
         case frozenset():
             return as_picking(holder, convert)

@@ -1,6 +1,6 @@
 """The dicts and records that build each part when code first uses it, because a search memoizes a step by its reads.
 
-A part that has not been built is not in the object, so no code can read it unnoticed, whether in Python or in C. The
+A part that has not been built has only a placeholder, so no code can read it unnoticed, whether in Python or in C. The
 user's classes remain unchanged: a lazy record is an instance of a subclass, whose fields are properties.
 """
 

@@ -1,7 +1,11 @@
 """The two cases in which a compiled action does not mean on values what it means on plain objects.
 
+CPython also runs the actions that compile, as in a replay. It does so on *values*, Quorate's typed forms of the state,
+which behave like compiled code. *Plain objects* are Python's own lists, sets and dicts, and define the semantics.
+
 * A value cannot exceed its capacity, but an object can until the step ends.
-* Values have one order. If a guard ends a loop of `compiler/lowering/deferred_guards.py`, another order may fail.
+* Values iterate in one order. If a guard ends a loop over a set, another order may reach an error before that guard.
+  Compiled code reports that error (`compiler/lowering/deferred_guards.py`).
 
 Both show as an aborted run on values, and the step then runs again on plain objects.
 """
@@ -26,7 +30,7 @@ DEFERRING_BODIES: WeakSet[Callable[..., Any]] = WeakSet()
 
 
 def run_compiled_action(interpreter: Interpreter, action: Action, view: Any, arguments: Mapping[str, Any]) -> None:
-    """Run a step on `view`, like `Interpreter.run_body`."""
+    """Run a step on `view`, the `self` of its method, like `Interpreter.run_body`. The action must not pick."""
     try:
         interpreter.run_body(action, view, arguments, interpreter.call)
     except (ModelFault, StepDisabled, StepPruned) as abort:
@@ -62,7 +66,10 @@ def is_outside_type(step: Transition | None) -> bool:
 
 
 def _tapes(interpreter: Interpreter, action: Action) -> Iterable[PickTape | None]:
-    """Return the tapes of an action whose outcome may depend on the order of a set, or else only None."""
+    """Return the tapes (`picks.py`) of an action whose outcome may depend on the order of a set, or else only None.
+
+    With deferred guards it suffices that each element comes first once: an iteration that fails does so in any place.
+    """
     if action.body not in DEFERRING_BODIES and not interpreter.may_pick(action):
         return [None]
     interpreter.prepare_picks(action.body)
@@ -85,5 +92,7 @@ def _worst_run(interpreter: Interpreter, action: Action, view: Any, arguments: M
         except (StepDisabled, StepPruned) as abort:
             aborts.append(abort)
         else:
+            # Every iteration has passed, so all orders succeed, and with the same result.
             return fresh
+    # The guards of a loop are deferred only if all of them end the step alike.
     raise aborts[0]

@@ -1,4 +1,12 @@
-"""The cells that the stubs access, learned from their runs. Decision 32 shows why a search may rely on them."""
+"""The cells that the stubs access, learned from their runs.
+
+A *stub* stands for an action or a condition that runs in CPython, and `table` is its number. A *cell* is a variable, a
+field of one or a type of message, and may have an entry for each node. The search plans its reductions from these
+*footprints*, and restarts with a new plan when a run leaves its footprint. The reductions preserve such a run as they
+would an error, so a search that ends without a restart shows that no reachable run leaves it (decision 32).
+
+The `key` of a run is its packed state and inputs. The key of a use is an expression that selects the entry of a node.
+"""
 
 import functools
 from collections import defaultdict
@@ -53,6 +61,7 @@ class Footprints:
         ]
         # The input of a step invariant is the old state.
         masks: dict[AccessMode, int] = {"read": read if is_action else read | read_in_inputs, "write": written}
+        # Runs with equal masks and arguments have the same uses. A condition has no arguments.
         identity = table, self.runs.split(key)[1] * is_action, *masks.values()
         if identity not in self._noted:
             self._noted.add(identity)
@@ -103,6 +112,7 @@ class Footprints:
     def _narrow(self, stub: InterpretedAction) -> InterpretedAction:
         """Return a stub whose IR has only its updates of networks. Any stub may send, since that restricts nothing."""
         builder = EffectBuilder(stub.locals, stub.sites[0])
+        # All effects are updates of networks. Those of message sets are built anew, and the others stay.
         effects = [effect for effect in stub.effects if not is_message_set(self.system.variables[effect.variable][1])]
         for variable, (name, contents) in enumerate(self.system.variables):
             if getattr(self.runs.model._meta.variables[name], "form", None) == "set":

@@ -149,7 +149,8 @@ class LocalSearch[Engine: LocalEngine](ABC):
         return self.engine.run(max_stored, work)
 
     def run_ahead(self, pool: Executor, max_stored: int, work: int) -> None:
-        """Start the next call of `run` on another thread. The engine must not be touched until that call."""
+        """Start the next call of `run` on another thread. The engine must not be touched until that call.
+        It must have begun a pass, since this adds no initial states."""
         self._ahead = pool.submit(self.engine.run, max_stored, work)
 
     @property

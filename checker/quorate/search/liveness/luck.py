@@ -1,5 +1,8 @@
 """The temporal properties that hold if each pick from a set is lucky, decided for every order of the sets.
 
+A step is *lucky* if another candidate of its pick would disable it, or change nothing. The implementation picks, so
+fairness cannot force such a step.
+
 A property passes if it also holds without the lucky steps. Otherwise CPython looks for one order that makes the failure
 real (see `execution/pick_orders.py`), and without such an order the verdict is inconclusive.
 """
@@ -31,8 +34,9 @@ MAX_EXITS = 500
 
 
 class LuckChecker:
-    """`matters` is True if some step has several outcomes. In the tables `without_luck`, a lucky step enables no group.
-    In the tables `fairness` it does, so a cycle that satisfies those is fair in every order."""
+    """`matters` is True if some step is lucky or has several outcomes. In the tables `without_luck`, a lucky step
+    enables no fairness group. In the tables `fairness` it does, so a cycle that satisfies those is fair in every order.
+    """
 
     def __init__(self, replay: LassoReplay, without_luck: Sequence[FairnessTable]) -> None:
         self.replay = replay
@@ -64,7 +68,11 @@ class LuckChecker:
         return Inconclusive(NeedsLuck(picking_actions(self.model, states[loop:])))
 
     def find_trap(self, prop: Property, goal: StateMask) -> Verdict | None:
-        """Return None if each state can reach the goal of a `recoverable` property, whatever is picked on the way."""
+        """Return None if each state can reach the goal of a `recoverable` property, whatever is picked on the way.
+
+        An *exit* is a step into the states that can. A violation needs one order of the sets that leads to a *trap*:
+        a state from which that order leaves no path to an exit, or to a pruned step.
+        """
         if not self.matters or (recovering := self._recovering_states(goal)).all():
             return None
         graph = self.graph
@@ -91,9 +99,11 @@ class LuckChecker:
         )
 
     def _recovering_states(self, goal: StateMask) -> StateMask:
-        """Return the least set that has the goal, and each state with a step all of whose outcomes are in the set."""
+        """Return the least set that has the goal, and each state with a step all of whose outcomes are in the set.
+        Lucky and pruned steps do not count."""
         graph = self.graph
         is_sibling = graph.edges_with(SIBLING_BIT)
+        # The outcomes of one step are adjacent edges, all but the first of them siblings. This numbers the steps.
         steps = np.cumsum(~is_sibling)
 
         def in_a_step_with(edges: StateMask) -> StateMask:

@@ -31,7 +31,7 @@ MAX_IMAGES = 720
 """The most images of one run: those of a step that tells six nodes apart."""
 FREE_IMAGES = 30_000
 IMAGES_PER_RUN = 30
-"""A run in CPython takes as long as this many images, so that the check at most doubles the time spent in Python."""
+"""A run in CPython takes as long as this many images. Each run, also that of an image, adds them to the budget."""
 
 type Swap = tuple[NodeType, int]
 """The exchange of a node and the next one."""

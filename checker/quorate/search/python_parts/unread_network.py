@@ -15,7 +15,8 @@ from quorate.language.types.networks import ComparableNetwork, message_name
 
 
 class NeedsWholeState(BaseException):
-    """Raised if a step uses a network in a way that only the plain interpreter handles. No model can catch it."""
+    """Raised if a step uses a network in a way that only the plain interpreter handles. No model can catch it,
+    since a bare `except` is refused (Q103)."""
 
 
 class NetworkUpdate(NamedTuple):

@@ -1,4 +1,9 @@
-"""Joins beside the leading search. They only prove: after an alarm, the other engines continue without them."""
+"""Joins beside the leading search. They only prove: after an alarm, the other engines continue without them.
+
+Joins (decision 33) over-approximate the reachable states, so an *alarm*, a failure in their search, may be spurious.
+The same holds for the goals and the sends that they reach. A proof therefore ends the check only once real runs, of the
+leading search or of random walks, have reached each goal and have shown that no send is always pruned.
+"""
 
 from collections.abc import Iterable
 from contextlib import suppress
@@ -29,8 +34,9 @@ from quorate.search.exploration import SearchRun
 from quorate.search.options import SearchOptions
 
 EARLY_WORK = 2 * SECOND
-"""The default network is faster where it suffices, so it runs alone for this much work."""
+"""The engine of `default_network.py` is faster where it suffices, so joins wait until it has done this much work."""
 WORK_BEFORE_BOOST = 1 * SECOND
+"""The work after which joins may set `is_reducing`, for which `policy.py` gives them a larger share of the time."""
 MAX_WALKING_WORK = 10 * SECOND
 """How long random walks look for goals and for sends with room, once the invariants are proved."""
 
@@ -43,7 +49,10 @@ def may_join(leader: SearchRun[Any]) -> bool:
 
 
 def joinable_system(leader: SearchRun[Any]) -> ir.System:
-    """Return the system of a check, without any guards that read a bag or a queue. Raises UsageError."""
+    """Return the system of a check, without any guards that read a bag or a queue. Raises UsageError.
+
+    Omitting guards only adds runs (`relaxation.py`), so a proof carries over.
+    """
     system = leader.kernel.system
     validate_cover_code(leader.model, system)
     if leader.is_interpreted:
@@ -94,9 +103,11 @@ class JoinsEngine(CoveringEngine):
         return is_deep and is_due and not needs_complete_search(self.exact)
 
     def _use(self, run: CoverRun, space: Any) -> CoverRun | None:
+        """Answer the invariants that a complete search has proved. Continue only if just goals remain."""
         self._proof = space
         results = run.finish(None).verdicts.replay_safety(deadlock=False).declared
         passed = [item for item in results if isinstance(item.verdict, Holds | HoldsWithinBounds)]
+        # A check in which some send is always pruned is inconclusive (`search/pruned_sends.py`).
         self._answer(item for item in passed if item.name in space.proved and not space.lacks_room)
         others = (prop for prop in run.selected if prop.name not in space.proved)
         if needs_complete_search(self.exact) or any(prop.kind != "reachable" for prop in others):
@@ -105,6 +116,7 @@ class JoinsEngine(CoveringEngine):
         return self._pass_if_runs_are_known(space)
 
     def _pass_if_runs_are_known(self, space: JoinedSpace) -> CoverRun | None:
+        """Look for the missing real runs for one turn. Return the run of joins once none is missing."""
         if not self.is_alone:
             space.learn_from(self.exact.search)
         if space.needs_runs and self._walking_work < MAX_WALKING_WORK:

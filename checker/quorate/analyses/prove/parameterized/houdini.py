@@ -1,4 +1,10 @@
-"""The Houdini loop with symbolic parameters: the order of its queries, and which of them are retried or skipped."""
+"""The Houdini loop with symbolic parameters: the order of its queries, and which of them are retried or skipped.
+
+The loop itself, which drops unproved properties until the rest is inductive, is in `Prover`. It calls
+`_dispatch_queries` for its queries (see `Query` for their kinds), and `_answer_beyond_uses` for the steps that do not
+follow from the goal's `uses`, the lemmas that its author has listed. A query is only ever skipped as "unknown", or
+answered from a subset of its hypotheses, so the shortcuts can lose a proof but not invent one.
+"""
 
 import dataclasses
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -14,7 +20,7 @@ from quorate.data.reasons.unproved import DependsOnUnproved, OtherStepNotInducti
 from quorate.data.results import ProofNotice, PropertyResult
 
 SKIPPED_ANSWER = QueryAnswer("unknown", 0.0, why=OtherStepNotInductive())
-UNSUPPORTED_ANSWER = QueryAnswer("unknown", 0.0, why=DependsOnUnproved())
+LOST_LEMMA_ANSWER = QueryAnswer("unknown", 0.0, why=DependsOnUnproved())
 
 
 class ParameterizedProver(Prover):
@@ -34,8 +40,11 @@ class ParameterizedProver(Prover):
         self._workers = workers
         self._has_counterexample: Callable[[Query], bool] = lambda query: False
         self._has_failed_with_all = False
+        """True if a step has failed even with all lemmas, and no retry has succeeded since."""
         self._needs_lost_lemma = False
+        """True once a step has failed without a lost lemma. All later such steps are then assumed to need theirs."""
         self.false_lemmas: frozenset[str] = frozenset()
+        """The names of the lemmas that a search has violated. The caller sets them."""
 
     def allow_retries(self, concrete: ModelBuild, free: Sequence[str]) -> None:
         """Retry queries at a higher limit, unless they have a counterexample at small values of the `free` sizes."""
@@ -73,7 +82,7 @@ class ParameterizedProver(Prover):
         exact = self.restrict_to_uses(query)
         [(_, answer)] = pool.answers([exact], self.stopped)
         if answer.status != "yes" and exact.hypotheses != query.hypotheses:
-            # With all lemmas, only E-matching has a chance.
+            # With all lemmas, only E-matching has a chance. `is_exact` keeps the solver from trying a subset first.
             [(_, answer)] = pool.answers([dataclasses.replace(query, strategies=(True,), is_exact=True)], self.stopped)
         if answer.status == "yes":
             self._has_failed_with_all = False
@@ -85,11 +94,11 @@ class ParameterizedProver(Prover):
         A failure exhausts z3's strategies and weakens further lemmas, so the first one ends these attempts.
         """
         for query in queries:
-            answer = UNSUPPORTED_ANSWER
+            answer = LOST_LEMMA_ANSWER
             if not self._needs_lost_lemma:
                 [(_, answer)] = pool.answers([self.restrict_to_uses(query)], self.stopped)
                 self._needs_lost_lemma = answer.status != "yes" and not self.stopped()
-            yield query, UNSUPPORTED_ANSWER if self._needs_lost_lemma else answer
+            yield query, LOST_LEMMA_ANSWER if self._needs_lost_lemma else answer
 
     def _answer_beyond_uses(self, pool: SolverPool, queries: Sequence[Query]) -> Iterator[tuple[Query, QueryAnswer]]:
         """Retry steps with the `uses` of their `uses`, and only then with all lemmas, which often swamp z3."""

@@ -49,6 +49,7 @@ def module_digest(model: Model) -> str:
     _remove_methods(trees.values(), {cls.__name__ for cls in classes}, _fingerprinted_names(model))
     contents = {path: ast.unparse(tree) for path, tree in trees.items()}
     code = "\0".join(contents.values())
+    # A record also has the data of other models, so only a file whose stem occurs in the code counts.
     contents |= {path: str(data) for record in records for path, data in record.data.items() if path.stem in code}
     # The names count, since two files may exchange their contents, but the project may move.
     named = sorted((os.path.relpath(path, files[0].path.parent), text) for path, text in contents.items())

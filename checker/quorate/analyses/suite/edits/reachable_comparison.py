@@ -84,7 +84,8 @@ class _ProductBuild(ModelBuild):
 class SearchEvidence:
     """The actions that are `equal` in all states of the searches, or else some `examples` of a difference.
 
-    The `unsettled` actions have no example, but the `remarks` say why they differ. `lines` are `edited_lines`.
+    The `unsettled` actions have no example, but the `remarks` say why they differ. `lines` maps the description and
+    the column of each edited statement to whether it has run.
     """
 
     equal: tuple[str, ...] = ()
@@ -113,7 +114,7 @@ def compare_in_searches(
     comparison = _ProductSearch(actions, lines, deadline)
     try:
         differences = ((item, comparison.search(load(item), item)) for item in searches)
-        # The largest search of each combination of switches.
+        # The largest search of each combination of switches. The checks are sorted by size.
         largest = {item.switches: item for item in searches}.values()
         beyond = (
             (item, comparison.walk(load(item, sizes), item))

@@ -1,4 +1,8 @@
-"""A check beside its record in the baseline, and the kinds of difference between the two."""
+"""A check beside its record in the baseline, and the kinds of difference between the two.
+
+These tests read only the record and the outcome. They select the comparisons of the two versions of the model that are
+worth making, and never prove a renaming by themselves: the caller confirms one on the source or on the IR.
+"""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
@@ -18,7 +22,7 @@ from quorate.data.trace import Trace
 
 @dataclass(frozen=True, eq=False)
 class RecordedCheck:
-    """A check that has its expected result, and its record."""
+    """A check that has its expected verdict, and its record. Their counts and claims may differ."""
 
     outcome: CheckOutcome
     record: CheckRecord
@@ -46,12 +50,14 @@ class RecordedCheck:
 
     @property
     def is_counted(self) -> bool:
+        """True for a passing search whose counts can be compared with the recorded ones."""
         counts = self.outcome.counts
         return counts is not None and not counts.is_reduced and self.outcome.check.expects_to_hold
 
     @property
     def is_complete_search(self) -> bool:
-        """True for a passing search that stands for every reachable state, as one with `reduce` does not."""
+        """True for a passing search that stands for every reachable state. It may be `is_reduced`, but must not have
+        the option `reduce`."""
         check, counts = self.outcome.check, self.outcome.counts
         is_search = isinstance(check, SearchCheck) and check.expects_to_hold and not check.reduce
         return is_search and counts is not None and not counts.stopped_early
@@ -72,6 +78,7 @@ class RecordedCheck:
         """True if a network, a type or a constraint has changed, which can affect the steps of every action."""
 
         def declared(claims: Sequence[SuiteClaim]) -> set[object]:
+            # A bound with `steps` is a `within` of an action. "fires" follows from actions, and "loses" adds no step.
             settings = {item for claim in claims for item in claim.scope.setting.items()}
             constraints = {bound.digest for claim in claims for bound in claim.scope.bounds if not bound.steps}
             return {item for item in settings if not item[0].startswith(("fires ", "loses "))} | constraints
@@ -80,7 +87,7 @@ class RecordedCheck:
 
     @property
     def has_relevant_actions(self) -> bool:
-        """True if actions have changed. For an expected violation, only their names matter."""
+        """True if actions have changed. For an expected violation, only an action that is gone counts."""
         code = self.code
         if self.outcome.check.verdict == "violated":
             known = {action.name for action in code.new.actions} | code.renamed_actions.keys()
@@ -99,8 +106,9 @@ class RecordedCheck:
 
     @property
     def may_be_renaming(self) -> bool:
-        """True if the run differs from its record, but not in a way that rules out a mere renaming."""
-        # The walks that compare a reduced search would take a new name for another value.
+        """True if the run may differ from its record, but not in a way that rules out a mere renaming."""
+        # An unchanged run needs no explanation, but a reduced search has no counts to show that it is unchanged.
+        # Walks compare its versions instead, and they would mistake a new name for another value.
         if not self.is_reduced and self.outcome.is_as_expected and self.code.is_unchanged:
             return False
         has_other_options = (self.record.counts is None) != (self.outcome.counts is None)
@@ -125,7 +133,8 @@ type Examples = Mapping[RecordedCheck, tuple[Trace | None, Trace | None]]
 
 
 def _outline(claim: SuiteClaim, names: Mapping[str, str]) -> object:
-    """Return the parts of a claim that a renaming keeps, apart from these `names`."""
+    """Return the parts of a claim that a renaming keeps, apart from these `names`. Equal outlines are only necessary:
+    values lose their parameters, and bounds and fairness are merely counted, since their text may have new names."""
     scope = claim.scope
     subject = claim.subject.name if claim.evidence in SCENARIO_EVIDENCE else claim.property_name
     groups = claim.subject.steps or [subject], map(str, scope.free), scope.conditions, scope.assumptions

@@ -1,11 +1,13 @@
 """The values and the skipped writes that led to a violation, found by a backward slice of its run.
 
-The slice starts at the deciding cells. The last write of a cell adds its *inputs*: the cells in which another value
-makes the step write something else, or disables it. A received message leads to the step that sent it. Every input
-is confirmed by a replay of the step, so the slice may be incomplete, but has no cell without an effect.
+A *cell* is a variable or a part of one, such as `term[s1]`. The slice starts at the cells that decide the violation.
+The last write of a cell adds its *inputs*: the cells in which another value makes the step write something else, or
+disables it. Every input is confirmed by a replay of the step, so the slice may be incomplete, but shows no cell without
+an effect. A received message also leads to the step that sent it.
 
 A step between the last write and the use of a cell may have left it stale. Such a step gets a remark, as does one
-that restores an old value, if the run with the other value would not end in the same violation.
+that restores an old value, if the run with the other value would not end in the same violation. Remarks are
+heuristic, and affect no verdict. Step `n` leads from state `n - 1` to state `n`, and a `moment` is a state's number.
 """
 
 from collections import deque
@@ -31,6 +33,7 @@ from quorate.language.types import NetworkType
 
 MAX_USES, MAX_EDITS_PER_CELL = 60, 6
 MAX_LINES, MAX_LINES_PER_STEP = 60_000, 5_000
+"""The budgets for the lines of model code that the replays execute."""
 MAX_REMARKS, MAX_VALUE_CHARS = 3, 80
 
 
@@ -68,7 +71,7 @@ class BackwardSlice:
                 cause for number in range(max(write, 1), moment + 1) for cause in self._remarks(number, path, moment)
             )
             if path[0] not in remarks and (cause := next(stale, None)):
-                # Most runs skip some write by design, but few use an old value.
+                # Most runs skip some write by design, but few use an old value. Such a remark therefore ranks first.
                 rank = distance if cause.remark.startswith(SKIPS) else -MAX_USES
                 remarks[path[0]] = rank, cause
                 uses.extendleft((cell, cause.step - 1, rank + 1) for cell in cause.cells if cell != path)
@@ -128,15 +131,21 @@ class BackwardSlice:
             since = self._last_change(source.path, number - 1)
             # A value that a step only computes with, such as a term to compare, is seldom stale.
             is_copied = source.value == cell.value and type(source.value) is type(cell.value)
+            # A peer is the same field under another key, such as another node's term.
             is_peer = source.column == cell.column
-            is_taken = (is_copied and not is_peer) if before == after else (is_copied or (is_in_write and not is_peer))
-            is_old = is_taken and since < self._last_change(path, number - 1)
+            # A kept value must equal its source, and not be a peer's. A restored one may also be computed from it.
+            if before == after:
+                is_origin = is_copied and not is_peer
+            else:
+                is_origin = is_copied or (is_in_write and not is_peer)
+            is_old = is_origin and since < self._last_change(path, number - 1)
             others = self._alternatives(number, source, path) if is_old else []
             if any(self._averts(number, cell, state) for state in others if state is not None):
                 effect = f"leaves {cell_name(cell)} at" if before == after else f"sets {cell_name(cell)} to"
                 age = f"since step {since}" if since else "from the start"
                 remark = f"{effect} {value} because {cell_name(source)} = {show_value(source.value)} ({age})"
                 yield StepCause(number, (source.path,), remark)
+        # `state` is the successor if the `if` at the step's statement number `index` takes its other branch.
         for index, state in self._other_branches(replay, number) if before == after else ():
             # A write that the next reader of the cell makes anyway, as at a quorum's last vote, was only early.
             actual = self._history(path)[moment : moment + 2]
@@ -157,7 +166,8 @@ class BackwardSlice:
                 yield StepCause(number, (cell.path, *places), remark)
 
     def _assigned_from(self, replay: StepReplay, target: TypedCell) -> Iterator[tuple[TypedCell, bool]]:
-        """Yield the other visible cells that a step reads outside its conditions, and whether with `target`."""
+        """Yield the other visible cells that a step reads outside its conditions, each with True if the same statement
+        accesses `target`."""
         for cells in map(replay.cells, replay.data_accesses()):
             paths = [cell.path for cell in cells]
             others = (cell for cell in cells if cell.path != target.path and cell.path[0] not in self._trace.hidden)
@@ -166,7 +176,7 @@ class BackwardSlice:
     def _averts(self, number: int, cell: TypedCell, other: State) -> bool:
         """Give a cell its value in `other` after a step. Return True if the run then stops or ends differently."""
         variables = dict(self._run.states[number])
-        if (value := self._content(other, cell.path)) is ...:
+        if (value := self._content(other, cell.path)) is ...:  # the cell is absent
             return False
         with suppress(Exception, SystemExit, LinesExhausted):
             for edit in edits_toward(cell, value):

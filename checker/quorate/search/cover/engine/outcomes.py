@@ -7,6 +7,10 @@ That leaves three ways to miss an outcome, and each is probed:
 * a step without an effect of its own, which a dead message or the order of rounds omits;
 * a message that takes other branches than an equivalent one;
 * a frozen actor that takes other branches because its cells were reset.
+
+Decision 32 explains dead and equivalent messages, and `rounds.py` rounds and frozen actors. `coverage_bounds` in
+`cover/search.py` combines the sets: an outcome is *taken* if it is in TAKEN_BITS, or `frozen` but not
+`reset_dependent`. It is *possible* if it is taken, `skipped`, or both `reset_dependent` and `before_freezing`.
 """
 
 from dataclasses import dataclass, field
@@ -22,7 +26,8 @@ class OutcomeLog:
 
     `skipped` may occur in steps that the search omits. `frozen` occurred in the steps of frozen actors, and are real
     unless they are also `reset_dependent`. Every real outcome of such a step is in `before_freezing`, which has those
-    of all messages in the states in which an actor can freeze. `empty` has no bits.
+    of all messages in the states in which an actor can freeze. `empty` has no bits. `sets` interns the results of
+    `pop`, so that equal ones are identical.
     """
 
     code: ModelCode
@@ -40,6 +45,7 @@ class OutcomeLog:
             return self.empty
         new = words_from(code.coverage, NEW * code.coverage_words)
         bits = self.sets.item(new, code.coverage_words).key()
+        # The further word is the flag HAS_NEW.
         clear_words(new, code.coverage_words + 1)
         return bits
 

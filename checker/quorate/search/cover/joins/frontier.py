@@ -71,7 +71,8 @@ class KeyFrontier:
         return key
 
     def reorder(self) -> None:
-        """Rank the views again, and sort the waiting keys by their new potentials."""
+        """Rank the views again, and sort the waiting keys by their new potentials. These change which steps are INNER,
+        so each key starts with that phase, which OUTER always follows."""
         self.graph.rank()
         self.drain()
         for key in self.moved:

@@ -1,4 +1,7 @@
-"""The keys of joins: tuples of local states, up to symmetry. Properties and constraints read only the key."""
+"""The keys of joins: tuples of local states, up to symmetry. Properties and constraints read only the key.
+
+Decision 33 defines the terms of this package.
+"""
 
 from dataclasses import dataclass, field
 
@@ -81,6 +84,7 @@ class KeyStore:
         self._apply_constraints(key)
         # A step invariant's one evaluation here stands for all steps that keep the key.
         key.fails = key.fails or self.violates(self.invariants, bits, bits)
+        # Even if no step keeps it, that is sound, since a failure is only an alarm.
         key.fails = key.fails or (not key.is_pruned and self.violates(self.step_invariants, bits, bits))
         return key
 

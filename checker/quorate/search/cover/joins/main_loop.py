@@ -1,4 +1,11 @@
-"""The search of joins. It ends when the network of each key includes the successors of all its predecessors."""
+"""The search of joins. It ends when the network of each key includes the successors of all its predecessors.
+
+A *key* is a state without its messages, and a *view* is the part of it that one actor's steps access (decision 33).
+
+A step that changes the key is INNER if it does not raise the potential (`frontier.py`), and otherwise OUTER. The two
+phases lose no step: a key whose network grows waits for INNER again, OUTER follows each INNER, and new potentials send
+all waiting keys back to INNER. A *repair* revisits the keys that may have dropped a live message (`dead_messages.py`).
+"""
 
 from dataclasses import dataclass, field
 
@@ -31,8 +38,8 @@ class InitialNetwork:
 class JoinEngine:
     """One search. It has an *alarm* once a property or a step may fail, which need not be a real violation.
 
-    The graph of views has those of the first `viewing_actors`. `has_grown` is true if the expansion in this `phase` has
-    changed its own key's network.
+    Only the first `viewing_actors` actors have their views in the graph. `has_grown` is true if the expansion in this
+    `phase` has changed its own key's network.
     """
 
     parts: StateParts
@@ -63,6 +70,7 @@ class JoinEngine:
     def add_initial(self, state: Words, codes: Words, count: int) -> None:
         for actor in self.parts.actors:
             self.parts.reset_dead_fields(actor, state)
+        # This creates the `Mail` for NO_MESSAGE.
         self.prober.index.of(0)
         mails = copy_of(codes, count)
         for index in range(count):
@@ -152,6 +160,7 @@ class JoinEngine:
         phase = self.frontier.next_phase()
         key = self.frontier.pop(phase)
         if phase == OUTER:
+            # A key that waits for INNER again gets its OUTER phase after that.
             if not key.waits:
                 self.expand(key, OUTER)
             return
@@ -238,6 +247,7 @@ class JoinEngine:
         return True
 
     def edge(self, key: JoinKey, node: ViewNode, step: JoinStep) -> KeyEdge:
+        """Return the edge of a step. The new view identifies it, since a step writes only within its actor's view."""
         edge = key.first_edge
         while edge is not None and edge.node is not step.target:
             edge = edge.following

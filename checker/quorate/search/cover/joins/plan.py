@@ -1,7 +1,9 @@
 """The side conditions of joins, and a system in which the bags and FIFO networks have become channels.
 
 The code of such a system only names the messages that a step receives, sends and discards, and the links that it
-clears. The engine applies these to its joined networks.
+clears. The engine applies these to its joined networks (decision 33), together with losses, duplicates and the capacity
+of each queue. A *channel* is a type of message that code only sends, receives and discards (decision 32). The sets that
+replace the networks never hold a message, so their capacity is irrelevant.
 """
 
 from collections.abc import Callable, Collection, Container, Iterable, Mapping, Set
@@ -24,7 +26,10 @@ MAX_LINKS = 256
 def without_network_readers(
     properties: Iterable[ir.PropertyIR], networks: Set[int], footprints: Mapping[int, list[CellAccess]]
 ) -> tuple[ir.PropertyIR, ...]:
-    """Return the properties that are not known to read one of the `networks`."""
+    """Return the properties that are not known to read one of the `networks`. Another engine must check the others.
+
+    If a condition in CPython turns out to read one, its footprint grows, and the next plan omits it.
+    """
 
     def variables_read(prop: ir.PropertyIR) -> set[int]:
         if isinstance(prop, InterpretedCondition):
@@ -39,7 +44,7 @@ def without_network_bounds(system: ir.System, duplicating: Container[str]) -> ir
 
     def is_bound(node: Any, late_locals: set[int]) -> bool:
         match node:
-            # The guards of a stub read nothing. They only list its sites.
+            # The guards of a stub (code in CPython) read nothing. They only list its sites.
             case ir.Guard(_, condition, site) if system.sites[site].is_capacity or system.sites[site].is_late:
                 return bool(read_set(condition) or locals_read(condition))
             case ir.Assign(slot):
@@ -88,6 +93,7 @@ class JoinPlan(CoverPlan):
         parts = (*actions, *system.constraints)
         tables = (part.table for part in parts if isinstance(part, InterpretedAction | InterpretedCondition))
         learned = {access.cell.variable for table in tables for access in footprints.get(table, [])}
+        # `joinable_system` has already omitted the compiled guards that read a network, where it could.
         if reads_networks(system, names) or not learned.isdisjoint(self.networks):
             raise UsageError("the model reads a bag or a queue, other than in a compiled guard")
         rewritten = replace(system, variables=tuple(rewriter.variables), actions=rewriter.rewrite(system.actions))
@@ -105,11 +111,14 @@ class JoinPlan(CoverPlan):
             raise UsageError("the messages have too many bits, types or links")
 
     def _shows_overflow(self, variable: int, qualified: Collection[AccessedCell]) -> bool:
-        """Keep a set with a capacity in the key, since a joined network does not count its messages."""
+        """Return False, since a joined network does not count its messages. A set with a capacity stays in the key."""
         return False
 
     def wide_actions(self) -> set[int]:
-        """Return the actions that access a cell at another node, if no handler accesses that cell in this way."""
+        """Return the actions that access a cell at another node, where the handlers access only their own.
+
+        They get actors of their own (`layout.py`). That keeps the handlers' views small, and affects only the speed.
+        """
 
         def foreign_cells(number: int) -> set[tuple[Any, ...]]:
             actor = self.actors[number]

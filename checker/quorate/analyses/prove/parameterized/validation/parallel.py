@@ -1,7 +1,7 @@
 """Validation of subjects on several cores.
 
 The workers are forked, so that they inherit the very formulas that the proof has used. Where processes cannot be
-forked, the subjects are validated one after another.
+forked, the caller does not use this module.
 """
 
 from collections import Counter
