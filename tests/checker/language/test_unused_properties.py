@@ -109,6 +109,7 @@ def test_an_unused_property_is_refused_where_it_is_created(shop, parts):
         {"before": SMALL, "inside": "properties = [small]", "after": "class Lax(Shop):\n    properties = []"},
         {"before": SMALL, "after": "Shop.properties = [small]"},
         {"before": SMALL + "HELP = [small]", "after": "if __name__ == '__main__':\n    prove(Shop, lemmas=HELP)"},
+        {"before": SMALL + "GROUPS = {'a': [small]}", "after": "def main():\n    prove(Shop, lemmas=GROUPS['a'])"},
         {"inside": "ends = leads_to(is_new, is_done); settles = eventually_always(not_(is_new))"},
         {"after": "class Lax(Shop):\n    starts = None\n    def is_new(self): return True\nLax(); Shop()"},
     ],

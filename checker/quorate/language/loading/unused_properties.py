@@ -7,6 +7,7 @@ from types import CellType, ModuleType
 from typing import Any
 
 from quorate.data.errors import Diagnostic, LoadError, Span
+from quorate.language.code_analysis.containers import reachable
 from quorate.language.construction.lemma_uses import inherited_properties
 from quorate.language.inspection.boolean_operators import boolean_operator_errors
 from quorate.language.model import Model
@@ -25,6 +26,7 @@ def reject_unused_properties(module: ModuleType) -> None:
     mark_used(prop for model in models for prop in inherited_properties(model))
     unused = [(prop, call) for prop, owner, *call in list(UNUSED.values()) if owner is names]
     deferred = [names.get(name) for name in _deferred_names(str(module.__file__))] if unused else []
+    deferred = reachable(deferred, _items)
     # The compiler has a better message for these (Q608).
     replaced = {name for model in models if unused for name, _ in redefined_methods(model)}
     lost = [(prop, call) for prop, call in unused if prop.name not in replaced and not _is_kept(prop, deferred)]
@@ -35,8 +37,12 @@ def reject_unused_properties(module: ModuleType) -> None:
         raise LoadError(f"{module.__file__} does not load", diagnostics=errors)
 
 
+def _items(value: Any) -> list[Any]:
+    return gc.get_referents(value) if type(value) in (list, tuple, dict) else []
+
+
 def _is_kept(prop: object, deferred: list[Any]) -> bool:
-    """Return True if a property is in a closure, or if it or its list is among the `deferred` globals."""
+    """Return True if a property is in a closure, or if it or its list is among the `deferred` values."""
     holders = [prop, *gc.get_referrers(prop)]
     return any(isinstance(holder, CellType) or id(holder) in map(id, deferred) for holder in holders)
 
