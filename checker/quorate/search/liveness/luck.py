@@ -1,10 +1,14 @@
 """The temporal properties that hold if each pick from a set is lucky, decided for every order of the sets.
 
+A step is *lucky* if another candidate of its pick would disable it, or change nothing. The implementation picks, so
+fairness cannot force such a step.
+
 A property passes if it also holds without the lucky steps. Otherwise CPython looks for one order that makes the failure
 real (see `execution/pick_orders.py`), and without such an order the verdict is inconclusive.
 """
 
 import functools
+import itertools
 from collections.abc import Sequence
 
 import numpy as np
@@ -24,14 +28,15 @@ from quorate.search.liveness.graph import FairnessTable, StateMask
 from quorate.search.liveness.lasso import bfs_path
 from quorate.search.liveness.lasso_replay import LassoReplay
 
-MAX_LASSOS = 32
+MAX_LASSOS = MAX_TRAPS = 32
 MAX_EXITS = 500
-"""The numbers of lassos, and of states with a step toward the goal, for which CPython looks for an order."""
+"""The numbers of lassos, of traps, and of states with a step toward the goal, for which CPython looks for an order."""
 
 
 class LuckChecker:
-    """`matters` is True if some step has several outcomes. In the tables `without_luck`, a lucky step enables no group.
-    In the tables `fairness` it does, so a cycle that satisfies those is fair in every order."""
+    """`matters` is True if some step is lucky or has several outcomes. In the tables `without_luck`, a lucky step
+    enables no fairness group. In the tables `fairness` it does, so a cycle that satisfies those is fair in every order.
+    """
 
     def __init__(self, replay: LassoReplay, without_luck: Sequence[FairnessTable]) -> None:
         self.replay = replay
@@ -63,7 +68,11 @@ class LuckChecker:
         return Inconclusive(NeedsLuck(picking_actions(self.model, states[loop:])))
 
     def find_trap(self, prop: Property, goal: StateMask) -> Verdict | None:
-        """Return None if each state can reach the goal of a `recoverable` property, whatever is picked on the way."""
+        """Return None if each state can reach the goal of a `recoverable` property, whatever is picked on the way.
+
+        An *exit* is a step into the states that can. A violation needs one order of the sets that leads to a *trap*:
+        a state from which that order leaves no path to an exit, or to a pruned step.
+        """
         if not self.matters or (recovering := self._recovering_states(goal)).all():
             return None
         graph = self.graph
@@ -74,23 +83,27 @@ class LuckChecker:
         # The last components come first, so that the limit leaves some states with all their descendants.
         order = graph.find_sccs(~recovering)
         exits = order[has_exit[order]][:MAX_EXITS].tolist()
-        has_exit[self._closable_exits(exits, recovering)] = False
+        closed, orders = self._closable_exits(exits, recovering)
+        has_exit[closed] = False
 
         may_escape = has_exit | ((graph.live & np.uint8(StateFlags.PRUNED)) != 0)
         _, escaping = graph.with_targets(is_exit, NO_TARGET).backward_reachable(goal, may_escape)
         trapped = ~recovering & ~escaping
-        if not trapped.any():
+        paths = (bfs_path(graph, state) for state in np.flatnonzero(trapped)[:MAX_TRAPS].tolist())
+        path = next((path for path in paths if self._can_follow(path, orders)), None)
+        if path is None:
             return Inconclusive(NeedsLuck(picking_actions(self.model, map(self._decode, exits))))
-        path = bfs_path(graph, int(np.argmax(trapped)))
         trace = self.replay.unrecoverable_trace(prop, path, graph.count_states(trapped))
         return Violated(
             with_unlucky_picks(trace, self.model, (self._decode(state) for state in exits if trapped[state]))
         )
 
     def _recovering_states(self, goal: StateMask) -> StateMask:
-        """Return the least set that has the goal, and each state with a step all of whose outcomes are in the set."""
+        """Return the least set that has the goal, and each state with a step all of whose outcomes are in the set.
+        Lucky and pruned steps do not count."""
         graph = self.graph
         is_sibling = graph.edges_with(SIBLING_BIT)
+        # The outcomes of one step are adjacent edges, all but the first of them siblings. This numbers the steps.
         steps = np.cumsum(~is_sibling)
 
         def in_a_step_with(edges: StateMask) -> StateMask:
@@ -110,8 +123,8 @@ class LuckChecker:
             if goal.sum() == reached.sum():
                 return goal
 
-    def _closable_exits(self, states: list[int], recovering: StateMask) -> NDArray[np.int64]:
-        """Return some of the states, such that under one order of the sets none has a step into `recovering`."""
+    def _closable_exits(self, states: list[int], recovering: StateMask) -> tuple[NDArray[np.int64], SetOrders]:
+        """Return some of the states, and the orders of the sets under which none has a step into `recovering`."""
         graph = self.graph
         orders = SetOrders.of(self.model)
         closed = []
@@ -122,7 +135,14 @@ class LuckChecker:
             if closing := orders.without_step([self._decode(state)], functools.partial(_leads_into, exits)):
                 orders = closing
                 closed.append(state)
-        return np.array(closed, np.int64)
+        return np.array(closed, np.int64), orders
+
+    def _can_follow(self, path: tuple[int, ...], orders: SetOrders) -> bool:
+        """Return True if one of the `orders` allows every step of a path."""
+        for source, target in itertools.pairwise(map(self._decode, path)):
+            self.graph.poll()
+            orders = orders.with_step(source, functools.partial(_leads_into, {target}, source))
+        return bool(orders)
 
     def _decode(self, state: int) -> State:
         return self.replay.replay.decode(self.graph.search.store.state(state))
