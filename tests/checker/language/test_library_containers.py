@@ -274,6 +274,21 @@ def test_code_of_the_users_gets_every_order(constants, body):
     check(load(body, constants)).assert_violates("ok")
 
 
+@pytest.mark.parametrize(
+    ("use", "error"),
+    [
+        ("empty.pop()", "KeyError"),
+        ("list(map(set.pop, [empty]))", "KeyError"),
+        ("empty.remove(1)", "KeyError"),
+        ("next(iter(empty))", "StopIteration"),
+        ("max(empty, key=abs)", "ValueError"),
+        ("[only] = empty", "ValueError"),
+    ],
+)
+def test_an_empty_set_raises_the_error_that_python_raises(use, error):
+    check(load(f"empty = {{1}} - {{1}}\ntry:\n    {use}\nexcept {error}:\n    self.x = 1", "")).assert_holds()
+
+
 @pytest.mark.parametrize("size", [1, 2])
 def test_a_map_of_the_state_takes_a_set_of_pairs_in_every_order(size):
     body = """\

@@ -17,6 +17,12 @@ SET_METHODS = (
 )
 
 
+class EmptySetError(ModelFault, KeyError):
+    """The error of `pop`, which `except KeyError` catches as it does for Python's own sets."""
+
+    __str__ = ModelFault.__str__
+
+
 class PickingSet(Unordered):
     """The methods that both subclasses add. `python_type` is the class that a model sees."""
 
@@ -76,7 +82,7 @@ class AnyOrderSet(PickingSet, set[Any]):
 
     def pop(self) -> Any:
         if not self:
-            raise ModelFault("empty", "pop from an empty set")
+            raise EmptySetError("empty", "pop from an empty set")
         element = next(iter(self))
         self.remove(element)
         return element

@@ -36,7 +36,7 @@ from quorate.language.objects.constant_sets import created as created
 from quorate.language.objects.constant_sets import with_picking_sets
 from quorate.language.objects.declared_types import object_type
 from quorate.language.objects.lazy_objects import KEY_METHODS, build_parts
-from quorate.language.objects.python_sets import PickingSet, as_picking, picking_class
+from quorate.language.objects.python_sets import EmptySetError, PickingSet, as_picking, picking_class
 from quorate.language.objects.sharing import ACTIVE_HISTORY
 from quorate.language.objects.sharing import before_write as before_write
 from quorate.language.placeholders import values
@@ -338,7 +338,7 @@ def pop(items: Any) -> Any:
     if not isinstance(before_write(tick(items)), set | SetValue):
         return items.pop()
     if not items:
-        raise ModelFault("empty", "pop from an empty set")
+        raise EmptySetError("empty", "pop from an empty set")
     run = ACTIVE_RUN.get() or PickRun(None)
     element = ascending(items)[run.first(items, range(len(items)))]
     items.remove(element)
