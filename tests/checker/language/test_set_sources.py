@@ -208,6 +208,30 @@ def test_a_script_keeps_its_constants_and_can_change_them():
     check(model).assert_violates("ok")
 
 
+def test_a_script_can_change_a_set_that_the_constants_of_two_models_share():
+    load("self.x = len(A[0])", "S = {1}\nA = [S]\nB = [S]")
+    subclass = "class Second(M):\n    def step(self):\n        while False:\n            pass\n"
+    Path("second.py").write_text(f"from m import B, M, S\n\n{subclass}        self.x = max(map(len, B))\n")
+    second = find_model("second.py:Second")
+    first = second.__base__
+    for model in (first, second):
+        check(model).assert_holds()
+    sys.modules[second.__module__].S.add(2)
+    for model in (first, second):
+        check(model).assert_violates("ok")
+
+
+def test_a_loop_variable_that_an_outer_loop_also_binds_keeps_its_last_value():
+    inner = "    for n in {1, 2}:\n        if n == 1:\n            self.x = 1\n"
+    check(load(f"for n in [1]:\n{inner}    self.x = n\nwhile False:\n    pass", "")).assert_violates("ok")
+
+
+def test_a_class_pattern_with_a_name_is_no_default_case():
+    cases = "    case Kind.NONE:\n        self.x = 2\n    case int() as number:\n        self.x = number"
+    kind = "class Kind(enum.Enum):\n    NONE = 0"
+    check(load(f"match [Kind.NONE, 1][len(self.group) - 1]:\n{cases}", kind)).assert_holds()
+
+
 def test_a_script_can_rename_the_key_of_a_constant_set():
     model = load('self.x = 1 + len(S.get("new", ()))', 'S = {"old": {1}}')
     check(model).assert_holds()

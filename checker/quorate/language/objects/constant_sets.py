@@ -56,8 +56,11 @@ def copy_constants(constants: list[Any]) -> None:
     objects = reachable([*constants, *(vars(member) for kind in enums for member in kind.__members__.values())], _parts)
     known = [_COPIES[id(item)] for item in objects if id(item) in _COPIES]
     if any(list(map(id, entry.parts)) != list(map(id, _snapshot(entry.original))) for entry in known):
-        for entry in known:
-            del _COPIES[id(entry.original)]
+        # Another model's constant may hold one of these, and its copy then holds the old copy.
+        dropped = {id(entry.original) for entry in known}
+        for key, entry in list(_COPIES.items()):
+            if not dropped.isdisjoint(map(id, reachable([entry.original], _parts))):
+                del _COPIES[key]
     _COPIES.update(_new_copies(objects))
     for cls in constants:
         if isinstance(cls, type):

@@ -197,9 +197,13 @@ def _loop_filter(loop: ast.For) -> ast.expr | None:
 def _is_target_read_outside(loop: ast.For, function: ast.AST | None) -> bool:
     """Return True if a function may read a variable of a loop outside every loop that binds that variable."""
 
+    def encloses(node: ast.For) -> bool:
+        return node.lineno < loop.lineno <= (node.end_lineno or node.lineno)
+
     def is_read(node: ast.AST, name: str) -> bool:
         match node:
-            case ast.For(target, source, _, otherwise) if name in _names(target):
+            # A loop around this one binds the name too early to hide a read.
+            case ast.For(target, source, _, otherwise) if name in _names(target) and not encloses(node):
                 return any(is_read(part, name) for part in (source, *otherwise))
             case ast.GeneratorExp(_, loops) | ast.ListComp(_, loops) | ast.SetComp(_, loops):
                 if name in _names(loops[0].target):
@@ -395,6 +399,8 @@ def _value_patterns(cases: list[ast.match_case]) -> list[ast.expr]:
     )
     if not is_flat or not all(isinstance(part, ast.MatchValue | ast.MatchAs | ast.MatchSingleton) for part in patterns):
         return []
+    if any(isinstance(part, ast.MatchAs) and part.pattern is not None for part in patterns):
+        return []  # `case Vote() as m` is no default.
     return [copy.deepcopy(part.value) for part in patterns if isinstance(part, ast.MatchValue)]
 
 
