@@ -141,6 +141,15 @@ def test_another_order_of_fields_weakens_an_invariant_whose_text_is_the_same():
     assert [(loss.subject, loss.change) for loss in result.lost_claims] == [("lags", "is weaker")]
 
 
+@pytest.mark.slow
+def test_a_property_over_a_replaced_variable_is_not_called_weaker():
+    declaration = "got = Int(0, top, init=0)", "low = Bool(init=False)\n    high = Bool(init=False)"
+    write = "self.got = m.number", "self.low = m.number == 1\n        self.high = m.number == 2"
+    record(SEARCH)
+    edit_model(*declaration, *write, "self.got <=", "int(self.low) + 2 * int(self.high) <=")
+    assert {loss.change for loss in run_suite(workers=1).lost_claims if loss.subject == "lags"} == {"was redefined"}
+
+
 def test_the_base_revision_shows_a_weaker_invariant_that_the_baseline_has_accepted():
     record(SEARCH)
     edit_model("self.got <= self.sent", "self.got <= self.sent + 1")

@@ -98,7 +98,7 @@ def _violation(obligation: _Obligation, old: BoolTerm, new: BoolTerm) -> BoolTer
 
 
 def _find_witness(pair: InstancePair, obligation: _Obligation, deadline: Deadline) -> tuple[str, ...] | None:
-    """Describe a state, or a step, that refutes an obligation. Return None if there is none."""
+    """Describe a state, or a step, that refutes an obligation. Return None if the obligation holds."""
     systems = _compile(pair, obligation)
     used = read_set(systems[0].properties), read_set(systems[1].properties)
     prefixes = ("after", "before") if obligation.old.is_step_invariant else ("state",)
@@ -108,6 +108,9 @@ def _find_witness(pair: InstancePair, obligation: _Obligation, deadline: Deadlin
     solver = satisfy(deadline, *(state.well_typed for state in states), _violation(obligation, old, new))
     if solver is None:
         return None
+    if states[0].shared.keys() != used[0]:
+        # The old version reads a variable that is gone, whose value in the solution is arbitrary.
+        return ()
     solution = _nearest_to_start(solver, pair.new, systems[1], [state.new for state in states], deadline)
     subject = "step" if obligation.old.is_step_invariant else "state"
     verb = "new goal accepts" if obligation.old.kind == "reachable" else "old version rejects"
