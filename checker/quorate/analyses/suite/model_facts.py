@@ -36,6 +36,10 @@ class ModelFacts:
     """The `doc` of each Boolean parameter that has one."""
     choice_counts: Mapping[str, int] = field(default_factory=dict)
     """The number of values of each Boolean and enum parameter."""
+    node_sizes: Mapping[str, str] = field(default_factory=dict)
+    """The parameter, or the expression, that gives the size of each node type."""
+    fault_budgets: tuple[str, ...] = ()
+    """The parameters that the check's faults have added."""
 
 
 def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
@@ -47,7 +51,8 @@ def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
     values = {name: param.resolve(instance._meta.parameters_in_use) for name, param in parameters.items()}
     options = {name: param for name, param in parameters.items() if param.choices is not None}
     declared = instance._declarations(Declaration)
-    sizes = [node.n for node in declared.values() if isinstance(node, Node) and not isinstance(node, Party)]
+    nodes = {name: node for name, node in declared.items() if isinstance(node, Node) and not isinstance(node, Party)}
+    sizes = [node.n for node in nodes.values()]
     return ModelFacts(
         name=model.__name__,
         lineage=tuple(map(_class_identity, classes)),
@@ -61,6 +66,8 @@ def describe_model(check: SuiteCheck, instance: Model) -> ModelFacts:
         variable_names=tuple(name for name, declaration in declared.items() if declaration.is_variable),
         boolean_docs={name: param.doc for name, param in options.items() if type(param.default) is bool and param.doc},
         choice_counts={name: len(param.choices or ()) for name, param in options.items()},
+        node_sizes={name: str(node.n) for name, node in nodes.items()},
+        fault_budgets=tuple(name for name in values if hasattr(type(instance), name) and not hasattr(model, name)),
     )
 
 

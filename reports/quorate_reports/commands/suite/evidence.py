@@ -9,7 +9,7 @@ from quorate.analyses.suite.claim import ClaimScope, EvidenceKind, SuiteClaim
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.data.errors import Exit, join_names
-from quorate.data.nouns import pluralize
+from quorate.data.nouns import plural_node_noun, pluralize
 from quorate.data.proof_results import ProofResult
 from quorate.data.proof_scope import ProofScope
 from quorate.data.results import CheckResult
@@ -189,7 +189,7 @@ class PropertyEvidence:
         if not integers.is_any_size:
             return format_full_scope(integers)
         limits = self._free_limits()
-        return _describe_any_size(integers) + (f" and any {join_names(limits)}" if limits else "")
+        return _describe_any_size(integers, self.model) + (f" and any {join_names(limits)}" if limits else "")
 
     @property
     def proof_caveats(self) -> str:
@@ -261,6 +261,17 @@ class PropertyEvidence:
         return [claim.scope.fixed for claim in self._with(EvidenceKind.SEARCHED)]
 
     @property
+    def searched_with_faults(self) -> list[Configuration]:
+        """The same, with the faults as the suite spells them, since `crash(Client)` says more than its budget."""
+        configurations: list[Configuration] = []
+        for outcome, claim in self.findings:
+            if claim.evidence is EvidenceKind.SEARCHED and claim.can_fail and outcome.model is not None:
+                own = claim.scope.fixed.keys() - outcome.model.fault_budgets
+                values = {name: value for name, value in claim.scope.fixed.items() if name in own}
+                configurations.append(values | (outcome.check.faults or {}))
+        return configurations
+
+    @property
     def completed_searches(self) -> list[Configuration]:
         """The `searched` configurations, and those that are too small for the property to fail."""
         return [claim.scope.fixed for claim in self.claims if claim.evidence is EvidenceKind.SEARCHED]
@@ -292,7 +303,14 @@ class PropertyEvidence:
         )
 
 
-def _describe_any_size(scope: ProofScope) -> str:
-    """Name each declared minimum that excludes a real cluster. Two nodes are the smallest one."""
-    minimums = [str(free) for free in scope.free if free.is_node_count and (free.minimum or 0) > 2]
-    return f"for any size ({', '.join(minimums)})" if minimums else "for any size"
+def _describe_any_size(scope: ProofScope, model: ModelFacts) -> str:
+    """Name each declared minimum above two, the smallest cluster, and each size that depends on another."""
+    limits = [str(free) for free in scope.free if (free.minimum or 0) > 2]
+    first_sized: dict[str, str] = {}
+    for kind, size in model.node_sizes.items():
+        nouns = plural_node_noun(kind)
+        if size not in scope.names:
+            limits.append(f"{size} {nouns}")
+        elif first_sized.setdefault(size, nouns) != nouns:
+            limits.append(f"as many {nouns} as {first_sized[size]}")
+    return f"for any size ({', '.join(limits)})" if limits else "for any size"

@@ -8,9 +8,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from quorate.analyses.suite.claim import ParameterValue
 from quorate.analyses.suite.model_facts import ModelFacts
 from quorate.data.errors import join_names
-from quorate.data.nouns import is_plural, name_words, plural_noun
+from quorate.data.nouns import is_plural, node_noun, plural_node_noun, plural_noun
 from quorate_reports.commands.suite.scopes import AS_DECLARED, Grid, format_values
-from quorate_reports.text.proof_scope import counted_nodes
 
 CONDITION = "if "
 
@@ -26,21 +25,14 @@ def describe_plainly(
 
     `wording` is that of the suite, and `free` are the parameters of which a proof covers every value.
     """
-    settings = {_setting(name, values) for name, values in grid.items()} | {f"{name}=any" for name in free}
-    remaining = {name: values for name, values in grid.items() if values != {AS_DECLARED}}
-    worded = []
-    for key, phrase in wording.items():
-        # A phrase replaces its settings only if all of them apply.
-        parts = key.replace(" ", "").split(",")
-        if settings.issuperset(parts):
-            worded.append(phrase)
-            for part in parts:
-                remaining.pop(part.partition("=")[0], None)
-    counts = {name: count for name, values in remaining.items() if (count := _count(name, values, model, wording))}
-    others = {name: values for name, values in remaining.items() if name not in counts}
+    # The grid has a value for each network option and fault that any of its suite's checks sets.
+    remaining = {name: values for name, values in grid.items() if not _is_absent(name, values, model)}
+    worded = _take_wording(remaining, wording, free)
+    counts = {name: list(_counts(name, values, model, wording)) for name, values in remaining.items()}
+    others = {name: values for name, values in remaining.items() if not counts[name]}
     conditions = [*(phrase.removeprefix(CONDITION) for phrase in worded if phrase.startswith(CONDITION)), *conditions]
     phrases = [
-        join_names([counts[name] for name in sorted(counts, key=lambda name: name != model.nodes)]),
+        join_names([count for name in sorted(counts, key=lambda name: name != model.nodes) for count in counts[name]]),
         *_other_settings(others, model),
         *(phrase for phrase in worded if not phrase.startswith(CONDITION)),
         CONDITION + join_names(conditions) if conditions else "",
@@ -48,46 +40,45 @@ def describe_plainly(
     return ", ".join(filter(None, phrases))
 
 
-def _setting(name: str, values: frozenset[ParameterValue]) -> str:
-    """Spell a setting as a suite file does."""
-    text = format_values(values)
-    return f"{name}={text.lower() if all(type(value) is bool for value in values) else text}"
+def _is_absent(name: str, values: frozenset[ParameterValue], model: ModelFacts) -> bool:
+    is_unused_budget = values == {0} and name not in model.values and name not in model.defaults
+    return is_unused_budget or values == {AS_DECLARED}
 
 
-def _count(name: str, values: frozenset[ParameterValue], model: ModelFacts, wording: Mapping[str, str]) -> str:
-    """Return a phrase such as "2 values", or "" if the parameter is not known to count something."""
-    if any(type(value) is not int for value in values):
-        return ""
-    is_one = values == {1}
-    if name in wording:
-        noun = wording[name] if is_one else plural_noun(wording[name])
-    elif name.startswith("max_") or "." in name:
-        return ""
+def _take_wording(grid: Grid, wording: Mapping[str, str], free: Collection[str]) -> list[str]:
+    """Return the phrases all of whose settings apply, and remove those from the grid. Longer keys come first."""
+    settings = {f"{name}={format_values(values)}".lower(): name for name, values in grid.items()}
+    settings |= {f"{name}=any".lower(): name for name in free}
+    keys = {key: [part.strip() for part in key.lower().split(",")] for key in wording}
+    applied = set()
+    for key in sorted(keys, key=lambda key: -len(keys[key])):
+        if settings.keys() >= set(keys[key]):
+            applied.add(key)
+            for setting in set(keys[key]):
+                grid.pop(settings.pop(setting), None)
+    return [phrase for key, phrase in wording.items() if key in applied]
+
+
+def _counts(
+    name: str, values: frozenset[ParameterValue], model: ModelFacts, wording: Mapping[str, str]
+) -> Iterator[str]:
+    """Yield a phrase such as "2 servers" for each kind of thing that a parameter is known to count."""
+    if name in wording and all(type(value) is int and value >= 0 for value in values):
+        nouns = [(wording[name], plural_noun(wording[name]))]
     else:
-        noun = counted_nodes(name) if len(name) > 1 else ""
-        noun = noun or ("nodes" if name == model.nodes else "")
-        noun = _singular(noun) if is_one else noun
-    return noun and f"{format_values(values)} {noun}"
-
-
-def _singular(plural: str) -> str:
-    """Return the noun whose plural this is, or "" if none or several are plausible."""
-    if plural.endswith("ies"):
-        return f"{plural[:-3]}y"
-    # "crashes" drops two letters, and "caches" one.
-    if plural.endswith(("shes", "sses", "xes")):
-        return plural[:-2]
-    return plural[:-1] if is_plural(plural or "_") and not plural.endswith(("ches", "ses")) else ""
+        nouns = [(node_noun(kind), plural_node_noun(kind)) for kind, size in model.node_sizes.items() if size == name]
+    return (f"{format_values(values)} {singular if values == {1} else plural}" for singular, plural in nouns)
 
 
 def _other_settings(settings: Grid, model: ModelFacts) -> Iterator[str]:
-    groups: dict[str, list[str]] = {"with": [], "without": [], "with and without": [], "for every": []}
+    """Yield "with restarts" for a switch that is a plural noun. Other names, such as `no_sync`, could be misread."""
+    exact = []
     for name, values in settings.items():
-        words = " ".join(name_words(name))
-        if all(type(value) is bool for value in values):
-            groups["with and without" if len(values) > 1 else "with" if True in values else "without"].append(words)
-        elif len(values) == model.choice_counts.get(name):
-            groups["for every"].append(words)
+        if all(type(value) is bool for value in values) and name.isalpha() and name.islower() and is_plural(name):
+            yield f"{'with and without' if len(values) > 1 else 'with' if True in values else 'without'} {name}"
+        elif len(values) == model.choice_counts.get(name) and len(values) > 2:
+            yield f"for every {name}"
         else:
-            groups["with"].append(f"{name}={format_values(values)}")
-    return (f"{preposition} {join_names(names)}" for preposition, names in groups.items() if names)
+            exact.append(f"{name}={format_values(values)}")
+    if exact:
+        yield f"with {', '.join(exact)}"

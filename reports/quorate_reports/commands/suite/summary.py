@@ -20,7 +20,6 @@ from quorate.data.trace import TEMPORAL_KINDS, violation_name
 from quorate_reports.commands.suite.blocks import SummaryBlock, fits_one_block, summary_block
 from quorate_reports.commands.suite.evidence import BY_WEIGHT, PropertyEvidence
 from quorate_reports.commands.suite.scopes import (
-    Configuration,
     describe_grid,
     describe_largest,
     without_small_fault_searches,
@@ -99,7 +98,7 @@ def summarize(
             if is_short and fits_one_block(of_model, evidence):
                 # The topics belong to the suite, so only its sole model can list them.
                 omitted, topics = (topics, []) if len(labels) == 1 else ([], topics)
-                configurations: list[Configuration] = [values for item in of_model for values in item.searched]
+                configurations = [values for item in of_model for values in item.searched_with_faults]
                 if len(suites) > 1:
                     # The summary of several protocols has to fit on a screen.
                     configurations = without_small_fault_searches(configurations)

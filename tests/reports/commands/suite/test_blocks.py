@@ -18,9 +18,10 @@ DEFAULTS = {"lossy": True, "mode": "push"}
 FACTS = ModelFacts(
     *("FastGossip", ("FastGossip",), (), "", "sites", {}, DEFAULTS, ()),
     boolean_docs={"lossy": "messages are lost"},
+    node_sizes={"Site": "sites"},
     choice_counts={"lossy": 2, "mode": 3},
 )
-AT_DEFAULTS = ", with lossy and mode=push"
+AT_DEFAULTS = ", with lossy=True, mode=push"
 BOTH = ("safe", "live")
 BOUND = (Fingerprinted.of_text("within(x < 3)"),)
 
@@ -61,8 +62,8 @@ def all_entries(*checks, **notes):
 def test_a_block_lists_only_the_largest_searches():
     assert entries(proof(), search(sites=2), search(sites=4), search(crashes=1)) == [
         ("proved", "for any size"),
-        ("searched", "4 sites and 0 crashes"),
-        ("", "3 sites and 1 crash"),
+        ("searched", "4 sites"),
+        ("", "3 sites, crashes=1"),
         ("unchecked", "progress"),
     ]
 
@@ -73,21 +74,22 @@ def test_an_assumption_of_some_properties_names_them():
 
 
 def test_a_block_names_every_fixed_parameter():
-    assert all_entries(proof(lossy=False), search(values=1, max_term=2))[:2] == [
-        ("proved", "for any size, with mode=push, without lossy"),
-        ("searched", "3 sites and 1 value, with lossy, mode=push and max_term=2"),
+    assert all_entries(proof(lossy=False), search(restarts=True, TTL=2))[:2] == [
+        ("proved", "for any size, with lossy=False, mode=push"),
+        ("searched", "3 sites, with restarts, with lossy=True, mode=push, TTL=2"),
     ]
 
 
 WORDING = {"max_term": "term", "mode=push": "in push mode", "lossy=false, max_term=2": "if losses stop"}
+WORDING |= {"lossy=False": "on reliable links"}
 
 
 @pytest.mark.parametrize(
     ("values", "phrase"),
     [
-        ({"max_term": 1}, "3 sites and 1 term, with lossy, in push mode"),
+        ({"max_term": 1}, "3 sites and 1 term, with lossy=True, in push mode"),
         ({"max_term": 2, "lossy": False}, "3 sites, in push mode, if losses stop"),
-        ({"max_term": 3, "lossy": False, "mode": "pull"}, "3 sites and 3 terms, with mode=pull, without lossy"),
+        ({"max_term": 3, "lossy": False, "mode": "pull"}, "3 sites and 3 terms, with mode=pull, on reliable links"),
     ],
 )
 def test_the_wording_of_a_suite_applies_only_to_its_exact_settings(values, phrase):
@@ -97,26 +99,26 @@ def test_the_wording_of_a_suite_applies_only_to_its_exact_settings(values, phras
 @pytest.mark.parametrize(
     ("proved", "scope"),
     [
-        (["push"], "with lossy and mode=push"),
-        (["push", "pull"], "with lossy and mode=pull and push"),
-        (["push", "pull", "both"], "with lossy, for every mode"),
+        (["push"], "with lossy=True, mode=push"),
+        (["push", "pull"], "with lossy=True, mode=pull and push"),
+        (["push", "pull", "both"], "for every mode, with lossy=True"),
     ],
 )
 def test_searches_in_every_mode_do_not_pass_for_proofs(proved, scope):
     searches = [search(mode=mode) for mode in ("push", "pull", "both")]
     lines = all_entries(*(proof(mode=mode) for mode in proved), *searches)
-    assert lines[:2] == [("proved", f"for any size, {scope}"), ("searched", "3 sites, with lossy, for every mode")]
+    assert lines[:2] == [("proved", f"for any size, {scope}"), ("searched", "3 sites, for every mode, with lossy=True")]
 
 
 def test_a_search_may_be_too_small_for_a_property_that_another_search_tests():
     wide = search(["safe"], sites=5) + search(["live"], sites=5, can_fail=False)
-    assert ("searched", "5 sites and 0 crashes") in entries(proof(), wide, search(crashes=1))
+    assert ("searched", "5 sites") in entries(proof(), wide, search(crashes=1))
 
 
 @pytest.mark.parametrize("late", [0, 1])
 def test_an_omitted_network_option_is_not_zero(late):
     lines = entries(proof(), search(), search(**{"net.late": late}))
-    assert ("searched", f"3 sites, with lossy, mode=push and net.late={late} and as declared") in lines
+    assert ("searched", f"3 sites, net.late={late} and as declared") in lines
 
 
 def test_a_search_without_a_network_option_does_not_name_it():
@@ -125,7 +127,7 @@ def test_a_search_without_a_network_option_does_not_name_it():
 
 def test_a_proof_names_its_network_option():
     [(_, scope), *_] = all_entries(proof(**{"net.when_full": "prune"}))
-    assert scope == "for any size, with lossy, mode=push and net.when_full=prune"
+    assert scope == "for any size, with lossy=True, mode=push, net.when_full=prune"
 
 
 @pytest.mark.parametrize(
@@ -154,3 +156,40 @@ def test_a_model_keeps_its_rows(checks):
 def test_only_a_word_of_the_models_name_is_split_off_the_titles(word, heading):
     [block] = short_summary(proof(), titles={"safe": f"{word} lost update", "live": f"{word} stale read"}).blocks
     assert (block.subject, block.properties) == heading
+
+
+SIZED = """\
+from quorate import *
+
+
+class Store(Model):
+    k = Param(1, minimum=1)
+    servers = Param(2, minimum=1)
+    TTL = Param(5, minimum=5)
+    Key = Node(k)
+    Server = Node(servers)
+    Client = Node(servers)
+    Replica = Node(2 * k + 1)
+    age = Map(Client, Int(0, TTL + 1), init=0)
+
+    @action(c=Client)
+    def wait(self, c):
+        require(self.age[c] < self.TTL)
+        self.age[c] += 1
+
+    @invariant
+    def fresh(self):
+        return all(self.age[c] <= self.TTL for c in self.Client)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.never_sampled
+def test_a_block_names_dependent_sizes_minimums_and_the_role_that_crashes(quorate, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("m.py").write_text(SIZED)
+    checks = 'engine = "prove"', 'faults = { "crash(Client)" = 1 }'
+    Path("quorate.toml").write_text("".join(f'[[check]]\nmodel = "m.py"\n{check}\n' for check in checks))
+    output = " ".join(quorate("test", "--workers", 1).out.split())
+    assert "for any size (TTL >= 5, as many clients as servers, (2 * k) + 1 replicas)" in output
+    assert "1 key, 2 servers and 2 clients, with TTL=5, crash(Client)=1" in output
