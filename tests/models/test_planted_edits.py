@@ -146,13 +146,13 @@ EDITS = [
         {MERGE: "if offered[k] > self.known[i][k]:\n                self.known[i][k] = offered[k]"},
         same_behavior=True,
     ),
-    # The action differs only in unreachable states, which z3 cannot exclude.
+    # The action differs only in unreachable states, which z3 cannot exclude, but the searches can.
     harmless(
         "a node skips its own entry",
         "gossip",
         "gossip.py",
         {MERGE: f"if k != i:\n                {MERGE}"},
-        same_behavior=False,
+        same_behavior=True,
     ),
     harmless(
         "an update is spelled out",
