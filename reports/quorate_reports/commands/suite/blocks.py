@@ -48,7 +48,7 @@ def summary_block(
     label: str, own: Sequence[PropertyEvidence], searched: Sequence[Configuration], omitted: Sequence[str]
 ) -> SummaryBlock:
     """Return the block of the model `label`, with the largest `searched` configurations and its `omitted` topics."""
-    subject, titles = _subject_and_titles(label, own)
+    subject, titles = subject_and_titles(label, own)
     describe = partial(describe_plainly, model=own[0].model, wording=own[0].check.origin.notes.wording)
     delivery = {engine: [REDELIVERY] for item in own for engine in item.engines_assuming_delivery}
     proofs = own[0].proofs
@@ -66,7 +66,7 @@ def summary_block(
     return SummaryBlock(printable(subject), printable(", ".join(titles)), shown)
 
 
-def _subject_and_titles(label: str, own: Sequence[PropertyEvidence]) -> tuple[str, list[str]]:
+def subject_and_titles(label: str, own: Sequence[PropertyEvidence]) -> tuple[str, list[str]]:
     """Split off a word of the model's name that starts all titles, as in "Raft log matching", or else use `label`."""
     titles = [item.check.origin.notes.titles.get(item.name, item.name) for item in own]
     first_words, _, remainders = zip(*(title.partition(" ") for title in titles), strict=True)

@@ -10,6 +10,7 @@ from quorate.analyses.suite.outcome import CheckOutcome
 from quorate.analyses.suite.result import SuiteResult
 from quorate.data.errors import Exit, join_names
 from quorate.data.nouns import pluralize
+from quorate_reports.commands.suite.blocks import subject_and_titles
 from quorate_reports.commands.suite.evidence import PropertyEvidence
 from quorate_reports.commands.suite.losses import describe_losses
 from quorate_reports.commands.suite.summary import listed_evidence, unchecked_highlights
@@ -134,9 +135,14 @@ def _basis(result: SuiteResult) -> str:
 
 
 def _conditions(evidence: Sequence[PropertyEvidence]) -> str:
-    """Name the models with a proof that needs other options, has a bound, or assumes that no step fails."""
-    models = list(dict.fromkeys(item.model.name for item in evidence if item.has_conditional_proof))
-    if not models:
+    """Point to the models with a proof that needs other options, has a bound, or assumes that no step fails."""
+    by_model: dict[str, list[PropertyEvidence]] = {}
+    for item in evidence:
+        if item.is_proved_for_any_size:
+            by_model.setdefault(item.model.name, []).append(item)
+    conditional = {name: own for name, own in by_model.items() if any(item.has_conditional_proof for item in own)}
+    if not conditional:
         return ""
-    is_general = {item.model.name for item in evidence if item.is_proved_for_any_size} == set(models)
-    return " under the stated conditions" if is_general else f" ({join_names(models)} under the stated conditions)"
+    if len(conditional) == len(by_model):
+        return " under the stated conditions"
+    return f" (but see {join_names([subject_and_titles(name, own)[0] for name, own in conditional.items()])})"

@@ -77,5 +77,9 @@ def test_all_formats_state_the_same_scope(quorate, tmp_path, monkeypatch, sites,
     texts["json"] = " ".join(json.loads(output("--format", "json"))["summary"])
     for form, text in texts.items():
         words = re.sub(r"\s+", " ", text.replace("\\", ""))
-        for phrase in (f"proved {proved} with mode=both", "2 sites with every mode", "honest sites", "deletion"):
+        scopes = f"proved {proved} with mode=both", "2 sites with every mode"
+        if form in ("text", "github") and sites == '"any"':
+            # The block of a proved model has the same scope in plain words.
+            scopes = f"proved {proved}, with mode=both", "2 sites, for every mode"
+        for phrase in (*scopes, "honest sites", "deletion"):
             assert phrase in words, form
