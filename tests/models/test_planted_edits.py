@@ -245,7 +245,10 @@ def run_edited(copy_of, quorate, tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     "edit", [pytest.param(edit, marks=() if edit.name in IN_CI else pytest.mark.full, id=edit.name) for edit in EDITS]
 )
-def test_edit_gets_the_right_answer(edit, run_edited):
+def test_edit_gets_the_right_answer(edit, run_edited, monkeypatch):
+    if edit.answers == ("undecided",):
+        # The hunt would use all its time.
+        monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 5)
     assert run_edited(edit)["answer"] in edit.answers
 
 

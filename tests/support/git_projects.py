@@ -3,6 +3,10 @@
 import subprocess
 from pathlib import Path
 
+from quorate import run_suite
+
+_BASELINES = {}
+
 
 def git(*arguments):
     identity = ["-c", "user.name=Test", "-c", "user.email=test@example.org"]
@@ -14,6 +18,16 @@ def commit_project():
     git("init")
     git("add", ".")
     git("commit", "-m", "Accept")
+
+
+def record_project(model, suite):
+    """Write `m.py`, its suite and their baseline. Only the first test with these texts runs the suite."""
+    Path("m.py").write_text(model)
+    Path("quorate.toml").write_text(suite)
+    if (model, suite) not in _BASELINES:
+        run_suite(update=True, workers=1).assert_verified()
+        _BASELINES[model, suite] = Path("quorate.lock").read_bytes()
+    Path("quorate.lock").write_bytes(_BASELINES[model, suite])
 
 
 def edit_model(*replacements):

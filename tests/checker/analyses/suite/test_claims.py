@@ -15,7 +15,7 @@ from quorate.analyses.suite.claims.comparison import find_lost_claims
 from quorate.data.errors import Exit, UsageError
 from quorate.language.loading.finder import find_model
 
-pytestmark = pytest.mark.never_sampled
+pytestmark = [pytest.mark.never_sampled, pytest.mark.usefixtures("without_hunts")]
 
 MODEL = """\
 from quorate import *

@@ -12,7 +12,7 @@ from git_projects import commit_project, edit_model
 
 from quorate.data.errors import Exit
 
-pytestmark = [pytest.mark.slow, pytest.mark.never_sampled]
+pytestmark = [pytest.mark.slow, pytest.mark.never_sampled, pytest.mark.usefixtures("without_hunts")]
 
 # `not self.on` keeps the edited property from being vacuous.
 MODEL = """\

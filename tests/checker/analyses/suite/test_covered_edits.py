@@ -4,13 +4,14 @@ import shutil
 from pathlib import Path
 
 import pytest
-from git_projects import commit_project
+from git_projects import commit_project, record_project
 
 from quorate import run_suite
+from quorate.analyses.suite.hunt import HUNT_SECONDS
 from quorate.data.errors import Exit
 from quorate.smt.values import CannotEncode
 
-pytestmark = [pytest.mark.never_sampled, pytest.mark.slow]
+pytestmark = [pytest.mark.never_sampled, pytest.mark.slow, pytest.mark.usefixtures("without_hunts")]
 
 MODEL = """\
 from quorate import *
@@ -65,9 +66,7 @@ def after(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
     def after(*replacements, model=MODEL, suite=SAFETY, has_history=True):
-        Path("m.py").write_text(model)
-        Path("quorate.toml").write_text(suite)
-        run_suite(update=True, workers=1).assert_verified()
+        record_project(model, suite)
         commit_project()
         text = model
         for old, new in replacements:
@@ -186,8 +185,9 @@ def test_a_renamed_action_cannot_hide_a_tighter_bound(after):
     assert after(*edits, suite=SAFETY.replace("2 }", "2, top = 1 }")).lost_claims
 
 
-def test_a_hunt_covers_if_the_suite_does(after):
+def test_a_hunt_covers_if_the_suite_does(after, monkeypatch):
     """No run on three peers shows the edit."""
+    monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", HUNT_SECONDS)
     suite = SAFETY.replace("= 2", "= 3")
     guarded = "        assert self.peers < 4 or not self.seen\n        self.seen = m.hops < 9\n"
     [*_, bug] = after(("        self.seen = True\n", guarded), suite=suite).outcomes

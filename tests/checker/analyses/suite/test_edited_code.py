@@ -3,13 +3,13 @@
 from pathlib import Path
 
 import pytest
-from git_projects import commit_project, edit_model, git
+from git_projects import commit_project, edit_model, git, record_project
 
 from quorate import run_suite
 from quorate.analyses.suite.claims.loss_entries import group_losses
 from quorate.data.errors import UsageError
 
-pytestmark = pytest.mark.never_sampled
+pytestmark = [pytest.mark.never_sampled, pytest.mark.usefixtures("without_hunts")]
 
 REPLICA = """\
 from quorate import *
@@ -130,9 +130,7 @@ def in_empty_folder(tmp_path, monkeypatch):
 
 
 def record(model, suite):
-    Path("m.py").write_text(model)
-    Path("quorate.toml").write_text(suite)
-    run_suite(update=True, workers=1).assert_verified()
+    record_project(model, suite)
     commit_project()
 
 

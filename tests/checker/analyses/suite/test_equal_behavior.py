@@ -3,11 +3,11 @@
 from pathlib import Path
 
 import pytest
-from git_projects import commit_project, git
+from git_projects import commit_project, git, record_project
 
 from quorate import run_suite
 
-pytestmark = [pytest.mark.never_sampled, pytest.mark.slow]
+pytestmark = [pytest.mark.never_sampled, pytest.mark.slow, pytest.mark.usefixtures("without_hunts")]
 
 MODEL = """\
 from dataclasses import dataclass
@@ -77,9 +77,7 @@ RENAME = ("term", "ballot")
 @pytest.fixture(autouse=True)
 def project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    Path("m.py").write_text(MODEL)
-    Path("quorate.toml").write_text(SUITE)
-    run_suite(update=True, workers=1).assert_verified()
+    record_project(MODEL, SUITE)
     commit_project()
 
 

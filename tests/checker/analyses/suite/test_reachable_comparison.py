@@ -5,7 +5,7 @@ from collections import Counter
 from pathlib import Path
 
 import pytest
-from git_projects import commit_project, edit_model
+from git_projects import commit_project, edit_model, record_project
 
 from quorate import run_suite
 from quorate.analyses.suite.edits import changed_actions, examiner, reachable_comparison
@@ -14,7 +14,7 @@ from quorate.language.loading.finder import find_model
 from quorate.language.model import iter_initial_states
 from quorate.smt.values import CannotEncode
 
-pytestmark = [pytest.mark.never_sampled, pytest.mark.slow]
+pytestmark = [pytest.mark.never_sampled, pytest.mark.slow, pytest.mark.usefixtures("without_hunts")]
 
 MODEL = """\
 from enum import Enum
@@ -86,12 +86,10 @@ EDITS = {
 @pytest.fixture
 def project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
 
     def start(strategy="cover", network="", model=MODEL):
-        Path("m.py").write_text(model.replace("Network(Sync, Ack", "Network(Sync, Ack" + network))
-        Path("quorate.toml").write_text(f'[[check]]\nmodel = "m.py"\nstrategy = "{strategy}"\n')
-        run_suite(update=True, workers=1).assert_verified()
+        suite = f'[[check]]\nmodel = "m.py"\nstrategy = "{strategy}"\n'
+        record_project(model.replace("Network(Sync, Ack", "Network(Sync, Ack" + network), suite)
         commit_project()
 
     return start

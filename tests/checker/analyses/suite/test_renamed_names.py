@@ -3,14 +3,14 @@
 from pathlib import Path
 
 import pytest
-from git_projects import commit_project, edit_model, git
+from git_projects import commit_project, edit_model, git, record_project
 
 from quorate import check, run_suite
 from quorate.analyses.suite.new_names import is_renamed_source
 from quorate.data.errors import Exit
 from quorate.language.loading.finder import find_model
 
-pytestmark = [pytest.mark.never_sampled, pytest.mark.slow]
+pytestmark = [pytest.mark.never_sampled, pytest.mark.slow, pytest.mark.usefixtures("without_hunts")]
 
 MODEL = """\
 from quorate import *
@@ -77,15 +77,12 @@ RENAMINGS = {"top": "limit", "saved": "stored", "bump": "advance", "lags": "trai
 def project(tmp_path, monkeypatch, quorate):
     """A committed project with the saved trace of a fixed bug, which only shows with a larger bound."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
     Path("m.py").write_text(MODEL.replace(*BUG))
     assert quorate("check", "m.py", "-p", "top=3", "--no-z3").code == Exit.SAFETY
     Path("traces").mkdir()
     [trace] = Path("quorate-out").rglob("*.trace.json")
     trace.rename("traces/fixed.trace.json")
-    Path("m.py").write_text(MODEL)
-    Path("quorate.toml").write_text(SUITE)
-    run_suite(update=True, workers=1).assert_verified()
+    record_project(MODEL, SUITE)
     commit_project()
 
 

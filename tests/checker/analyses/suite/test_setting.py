@@ -9,6 +9,8 @@ from quorate.analyses.suite.claims.setting import narrower_setting
 from quorate.language.loading.finder import find_model
 from quorate.search.cover.plan import CoverPlan
 
+pytestmark = pytest.mark.usefixtures("without_hunts")
+
 SOURCE = """\
 from quorate import *
 

@@ -8,7 +8,7 @@ from git_projects import commit_project, edit_model
 from quorate import run_suite
 from quorate.data.errors import Exit
 
-pytestmark = pytest.mark.never_demoted
+pytestmark = [pytest.mark.never_demoted, pytest.mark.usefixtures("without_hunts")]
 
 # In every reachable state, `got <= sent`, and the network holds the numbers from 1 to `sent`.
 MODEL = """\
@@ -75,7 +75,6 @@ class Counter(Model):
 @pytest.fixture(autouse=True)
 def in_empty_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("quorate.analyses.suite.hunt.HUNT_SECONDS", 0)
 
 
 def record(suite, model=MODEL):

@@ -4,7 +4,7 @@ import signal
 from pathlib import Path
 
 import pytest
-from git_projects import commit_project, edit_model, git
+from git_projects import commit_project, edit_model, git, record_project
 
 from quorate import run_suite
 from quorate.analyses.suite.run import SuiteObserver
@@ -67,9 +67,7 @@ def run(**options):
 
 
 def record(suite=SEARCH, *, in_git=True, model=MODEL):
-    Path("m.py").write_text(model)
-    Path("quorate.toml").write_text(suite)
-    run(update=True).assert_verified()
+    record_project(model, suite)
     if in_git:
         commit_project()
 

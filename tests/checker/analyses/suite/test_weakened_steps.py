@@ -15,7 +15,7 @@ from quorate.analyses.suite.baseline.lock_file import read_baseline
 from quorate.analyses.suite.definitions.steps import StepSource
 from quorate.language.loading.finder import find_model
 
-pytestmark = pytest.mark.never_sampled
+pytestmark = [pytest.mark.never_sampled, pytest.mark.usefixtures("without_hunts")]
 
 MODEL = """\
 from dataclasses import dataclass
