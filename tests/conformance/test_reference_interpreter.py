@@ -294,7 +294,7 @@ any all sum min max len abs range int set super require within
 @pytest.mark.never_sampled
 def test_random_models_cover_the_whole_language(probe, programs, module, folder):
     """They use every name, method and construct in docs/reference/language/, and every operator."""
-    methods = set(re.findall(r"`(?:self\.network)?\.(\w+)\(", PAGES))
+    methods = set(re.findall(r"`(?:net)?\.(\w+)\(", PAGES))
     assert {"issubset", "pop", "items", "send"} <= methods
     missing = {*methods, *BODIES.split(), *LANGUAGE}
     operators = {*OPERATORS, *COLLECTION_OPERATORS}
