@@ -79,7 +79,7 @@ def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindin
     renamed = CodeComparison("", record, current, edits).renamed_actions
     actions = {renamed.get(name, name): numbers for name, numbers in record.counts.actions.items()}
     counts = replace(record.counts, actions=actions)
-    if record.fingerprint_version >= 8:
+    if record.code is not None and record.fingerprint_version >= 8:
         # A record lists only the corrections that affected its model, but the release that wrote it had all of these.
         counts = replace(counts, corrections=(*counts.corrections, *CORRECTIONS_IN_2_0))
     # The digest of a reduced search covers only what its properties read.
