@@ -64,6 +64,7 @@ TOO_LARGE = [
     "paxos-paper:AdoptsLastReport",
     "paxos-paper:ForgetsPromiseOnRestart",
     "paxos-paper:PaxosPaper",
+    "paxos-paper:PromisesBeforeSaving",
     "raft-membership:ChangesBeforeItCommits",
     "raft-paper:CommitStopsAtOlderTerm",
     "raft-paper:CommitsEarlierTerms",
