@@ -80,7 +80,7 @@ class PropertyEvidence:
 
     @property
     def assumptions(self) -> list[str]:
-        """The `model_assumptions`, that of delivery, and any long list of options."""
+        """The `model_assumptions`, the assumption that messages arrive, and any long list of options."""
         if self.strongest is EvidenceKind.VIOLATED:
             return []
         is_long = len(self._options) > MAX_OPTIONS_WIDTH
@@ -262,7 +262,7 @@ class PropertyEvidence:
 
     @property
     def searched_with_faults(self) -> list[Configuration]:
-        """The same, with the faults as the suite spells them, since `crash(Client)` says more than its budget."""
+        """The `searched` configurations, with each fault budget under its name in the suite: `crash(Client)`."""
         configurations: list[Configuration] = []
         for outcome, claim in self.findings:
             if claim.evidence is EvidenceKind.SEARCHED and claim.can_fail and outcome.model is not None:
@@ -304,7 +304,7 @@ class PropertyEvidence:
 
 
 def _describe_any_size(scope: ProofScope, model: ModelFacts) -> str:
-    """Name each declared minimum above two, the smallest cluster, and each size that depends on another."""
+    """Name each declared minimum above 2, and each node type whose size depends on that of another."""
     limits = [str(free) for free in scope.free if (free.minimum or 0) > 2]
     first_sized: dict[str, str] = {}
     for kind, size in model.node_sizes.items():

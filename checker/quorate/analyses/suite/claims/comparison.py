@@ -80,7 +80,7 @@ def compare_counts(outcome: CheckOutcome, record: CheckRecord, edits: EditFindin
     actions = {renamed.get(name, name): numbers for name, numbers in record.counts.actions.items()}
     counts = replace(record.counts, actions=actions)
     if record.code is not None and record.fingerprint_version >= 8:
-        # A record lists only the corrections that affected its model, but the release that wrote it had all of these.
+        # Format 8 began with 2.0.0, so no earlier correction explains a difference, even if the record omits it.
         counts = replace(counts, corrections=(*counts.corrections, *CORRECTIONS_IN_2_0))
     # The digest of a reduced search covers only what its properties read.
     if outcome.counts is not None and outcome.counts.is_reduced and _properties(record) != _properties(current):
